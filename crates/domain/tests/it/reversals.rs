@@ -216,3 +216,53 @@ fn a_reform_is_withdrawn_until_it_is_in_force() {
         WithdrawReform; number: 4 => is in force",
     );
 }
+
+#[test]
+fn a_request_shows_that_its_move_was_taken_back() {
+    use banyan_domain::internal::is_move_taken_back;
+    use banyan_domain::moves::MoveView as _;
+    let registry = story(
+        "RequestMove; members: $other HEAD; place: 40/412/16669
+        RevertEvent; pin: $other; event: RequestMove
+        RequestMove; members: $other HEAD; place: 40/412/16669; today: 2026-11-23",
+    );
+    let taken_back = [1, 2].map(|number| {
+        let request = registry.view.move_request(number).unwrap().unwrap();
+        is_move_taken_back(&registry.view, &request, PersonId(3)).unwrap()
+    });
+    assert_eq!(taken_back, [true, false]);
+}
+
+#[test]
+fn a_feed_of_deaths_stops_following_a_person_whose_death_is_annulled() {
+    use banyan_domain::internal::{Coverage, Step, Subscriber};
+    let registry = story(
+        "RecordDeath; pin: $other; died: DECEASED 2026-01-10
+        RevertEvent; pin: $other; event: RecordDeath; $second
+        RegisterHousehold; pin: $other; place: 40/412/16669; on: 2026-05-01
+        RecordDeath; pin: $other; died: DECEASED 2026-10-10",
+    );
+    let view = &registry.view;
+    let subscriber = Subscriber {
+        view,
+        units: banyan_domain::Units::first_list(),
+        areas: &[],
+        kinds: &[banyan_domain::EventKind::DeathRecorded].into(),
+        declined: &[].into(),
+        released: &banyan_domain::directory::SharedField::ALL
+            .iter()
+            .copied()
+            .collect(),
+        customers: None,
+    };
+    let steps = view
+        .events()
+        .iter()
+        .map(|it| Step::read(view, *it).unwrap());
+    let heard = steps.filter_map(|it| subscriber.hear(&it).unwrap());
+    let died = ("DeathRecorded", None);
+    assert_eq!(
+        Vec::from_iter(heard.map(|it| (it.kind, it.coverage))),
+        [died, ("DeathAnnulled", Some(Coverage::Left)), died]
+    );
+}

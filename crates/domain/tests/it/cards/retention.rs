@@ -43,3 +43,21 @@ fn a_period_needs_level_4() {
     let mut registry = Registry::with(FeatureLevel::RELEASE_0_3, "1990-05-17", NOON);
     keep_for(&mut registry, 15).unwrap_err();
 }
+
+#[test]
+fn a_cancelled_application_expires_and_a_parting_then_leaves_it_closed() {
+    for (days, state) in [(10, CardState::Captured), (20, CardState::Cancelled)] {
+        let mut registry = Registry::new();
+        registry.steps(&life_cycle(CardGround::FirstIssue)[..2]);
+        let holder = PersonRef::Record(registry.record().person);
+        registry.cause(CardCause::Merged);
+        registry.now.0 += days * DAY_MS;
+        keep_for(&mut registry, 15).unwrap();
+        registry
+            .duplicate(DuplicateStep::Part, registry.pin, holder)
+            .unwrap();
+        let card = registry.card(1);
+        let expired = have_images_expired(&registry.view, &card).unwrap();
+        assert_eq!((card.state, expired), (state, days > 15));
+    }
+}
