@@ -107,8 +107,8 @@ pub mod internal {
     pub use crate::encryption::{is_encrypted, repair_key_ring};
     pub use crate::fault::{apply_stall, clear_state_damage, report_read, state_damage};
     pub use crate::repair::{
-        defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, replacement,
-        resume_repair,
+        defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, repair_times,
+        replacement, resume_repair,
     };
     pub use crate::shadow::Shadow;
     pub use crate::staging::{mark_resumable, replaced_in, resume_staging, suspend_staging};

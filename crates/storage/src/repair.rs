@@ -30,7 +30,7 @@ pub fn needs_repair(directory: &Path) -> bool {
 
 /// When the state of a data directory was last repaired, in Unix milliseconds, oldest first.
 #[must_use]
-fn repair_times(directory: &Path) -> Setting<Vec<i64>> {
+pub fn repair_times(directory: &Path) -> Setting<Vec<i64>> {
     Setting::at(directory, "repairs.json")
 }
 
