@@ -34,12 +34,17 @@ pub fn has_garbled_letters(text: &str) -> bool {
             })
 }
 
-/// Whether a name is ASCII and has a word without a vowel. Some real names do, such as `H Hen`, so
-/// this only explains why a name does not match.
+/// Whether a name has Chinese characters, or is ASCII and has a word without a vowel. Some real
+/// names do, such as `H Hen`, so this only explains why a name does not match.
 #[must_use]
 pub fn may_have_lost_letters(name: &str) -> bool {
     let is_vowel = |it: char| "aeiouyAEIOUY".contains(it);
-    name.is_ascii() && name.split_whitespace().any(|it| !it.contains(is_vowel))
+    name.contains(is_han)
+        || name.is_ascii() && name.split_whitespace().any(|it| !it.contains(is_vowel))
+}
+
+fn is_han(letter: char) -> bool {
+    matches!(letter, '\u{4e00}'..='\u{9fff}')
 }
 
 /// Whether a QR string is too damaged to be checked.
@@ -47,7 +52,7 @@ pub fn may_have_lost_letters(name: &str) -> bool {
 pub fn is_garbled_qr(text: &str) -> bool {
     let fields = Vec::from_iter(text.split('|'));
     // Read as GBK, letters become Chinese characters, which can swallow the next separator.
-    let has_han = |field: &&str| field.contains(|it: char| matches!(it, '\u{4e00}'..='\u{9fff}'));
+    let has_han = |field: &&str| field.contains(is_han);
     if fields.iter().skip(2).take(3).any(has_han)
         || fields.iter().skip(2).any(has_han) && crate::scan::parse(text).is_err()
     {
@@ -73,6 +78,7 @@ mod tests {
 
     #[test]
     fn a_code_that_was_read_as_gbk_is_garbled() {
+        assert!(may_have_lost_letters("L锚 H脿"));
         for fields in [
             "L锚 H脿|01011990|Nam|Long An|",
             "Phan Lan|01011990|N峄瘄Long An|",
