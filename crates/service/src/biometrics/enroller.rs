@@ -36,7 +36,9 @@ struct State {
     /// See [`Enroller::horizon`].
     horizon: u64,
     /// The last capture audited.
-    audited: u64,
+    audited: Option<u64>,
+    /// The audit has passed the first capture.
+    has_audited_first: bool,
     /// The audit has covered every capture, so `skipped` is complete.
     has_audited_all: bool,
     /// Captures that the audit need not try again.
@@ -187,7 +189,8 @@ impl Enroller {
         let EnrolmentProgress {
             enrolled, anchor, ..
         } = self.state().progress;
-        let after = Some(self.state().audited)
+        let start = audit_start(enrolled, gallery.service.clock.now_ms());
+        let after = Some(self.state().audited.unwrap_or(start))
             .filter(|it| *it < enrolled)
             .unwrap_or(0);
         let last = enrolled.min(after + count);
@@ -196,8 +199,9 @@ impl Enroller {
         // A matcher that refuses a deletion must not keep the audit from later gaps.
         let deleted = Box::pin(self.delete_expired(gallery, after + 1..=last, anchor)).await;
         let mut state = self.state();
-        state.audited = last;
-        state.has_audited_all |= last == enrolled;
+        state.audited = Some(last);
+        state.has_audited_first |= after == 0;
+        state.has_audited_all |= state.has_audited_first && last == enrolled;
         state.sweep = state.sweep.saturating_sub(last - after);
         if state.sweep == 0 && state.gaps.len() <= GAPS_MAX {
             state.gaps.clear();
@@ -334,4 +338,24 @@ async fn canary(gallery: Gallery<'_>, id: &str) -> Result<()> {
         .await
         .map_err(unavailable)?;
     gallery.client.delete(id, id).await.map_err(unavailable)
+}
+
+/// The capture after which a new leader's audit begins. One pass over a large gallery outlasts a
+/// leader, so leaders that all began at the first capture would never reach the later ones.
+fn audit_start(enrolled: u64, now_ms: i64) -> u64 {
+    const BLOCK: u64 = 1_000;
+    now_ms.unsigned_abs() % enrolled.div_ceil(BLOCK).max(1) * BLOCK
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn leaders_begin_their_audits_all_over_a_large_gallery() {
+        let starts = |enrolled| BTreeSet::from_iter((0..50).map(|now| audit_start(enrolled, now)));
+        assert_eq!(starts(0), [0].into());
+        assert_eq!(starts(1_000), [0].into());
+        assert_eq!(starts(2_001), [0, 1_000, 2_000].into());
+    }
 }
