@@ -125,7 +125,10 @@ fn main() -> ExitCode {
         (Some(Command::Manual { directory }), _) => manual(&directory),
         (None, Some(config)) => {
             let first_start = program::first_start(arguments.first_start);
+            // A cancelled job may still be reading table files. Returning from `main` would destroy
+            // RocksDB's static objects under it.
             program::run(&config, first_start, RawValues::Refused)
+                .map(|_| signal_hook::low_level::exit(0))
         }
         // clap has refused this already.
         (None, None) => Ok(ExitCode::from(2)),

@@ -44,6 +44,8 @@ pub type NodeConsensus = Consensus;
 const HAND_OVER_MAX: Duration = Duration::from_secs(5);
 /// The longest that a stopping node waits for its stores to close. What is in memory was flushed before.
 pub(super) const STORES_CLOSE_MAX: Duration = Duration::from_secs(10);
+/// The additional time that a stopping node has for its last flush.
+const FLUSH_MAX: Duration = Duration::from_secs(10);
 /// The longest that a stopping node waits for threads of its runtimes.
 const RUNTIME_STOP_MAX: Duration = Duration::from_secs(2);
 
@@ -297,22 +299,26 @@ impl Node {
         });
         // What would have healed it has ended with the edge.
         self.stores.disk().delay_syncs(Duration::ZERO);
-        // A restart then replays less; what is not flushed is in the log.
-        if let Err(fault) = self.stores.state.flush().wait() {
-            tracing::error!(%fault, "the state was not flushed");
-        }
         if let Err(cause) = banyan_storage::internal::repair_key_ring(&self.stores) {
             tracing::error!(cause, "a damaged copy of the key ring was not replaced");
         }
         let closed = self.stores.closed();
-        drop(self.consensus);
-        drop(self.stores);
-        drop(self.service);
-        // Its probe asks consensus.
-        drop(self.readiness);
-        self.raft.shutdown_timeout(RUNTIME_STOP_MAX);
+        let (stores, raft) = (self.stores, self.raft);
+        let users = (self.consensus, self.service, self.readiness);
+        // Flushing and dropping wait for checkpoints, reads and low-priority compactions, however
+        // long those take. On a thread of their own, they count against the deadline.
+        let closer = std::thread::Builder::new().name("close".to_owned());
+        let _detached = closer.spawn(move || {
+            // A restart then replays less; what is not flushed is in the log.
+            if let Err(fault) = stores.state.flush().wait() {
+                tracing::error!(%fault, "the state was not flushed");
+            }
+            drop(users);
+            raft.shutdown_timeout(RUNTIME_STOP_MAX);
+            drop(stores);
+        });
         // A process that ended before would tear RocksDB down under databases that are still closing.
-        let closed = closed.wait(STORES_CLOSE_MAX);
+        let closed = closed.wait(FLUSH_MAX + STORES_CLOSE_MAX);
         if !closed {
             tracing::warn!("the stores did not close in time");
         }

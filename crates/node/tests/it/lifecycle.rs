@@ -98,6 +98,20 @@ fn a_follower_does_not_report_an_unfinished_bootstrap_as_done() {
 }
 
 #[test]
+fn stopping_does_not_wait_for_ever_for_a_thread_of_the_stores() {
+    let mut cluster = TestCluster::start(1);
+    let node = cluster.nodes[0].take().unwrap();
+    let closed = node.stores().closed();
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let view = node.stores().state.view().unwrap();
+    let read = move || drop((released.recv_timeout(4 * PATIENCE), view));
+    let _reading = node.stores().state.read_apart(read).unwrap();
+    assert!(!node.stop());
+    drop(release);
+    assert!(closed.wait(PATIENCE));
+}
+
+#[test]
 fn bootstrap_is_idempotent_and_status_tells_what_the_node_knows() {
     let cluster = TestCluster::start(3);
     cluster.run(async {
