@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
-use banyan_domain::FindingCode;
+use banyan_domain::{FindingCode, Units};
 use banyan_matching::internal::WARDS;
 use banyan_matching::{Table, person};
 use banyan_wire::json::{date, full_name, word};
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, LinkEnding, Tie};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -130,7 +131,12 @@ impl Records {
             "",
         ]);
         for (field, place) in WARDS.into_iter().zip(&places) {
-            for ward in self.units.wards(place) {
+            // The place may predate a split in which its ward kept the code. If the earliest
+            // reading lacks today's ward, the code was reused for another.
+            let earliest = before_reforms(place);
+            let (now, then) = (self.units.wards(place), self.units.wards(&earliest));
+            let is_same = now.iter().all(|it| then.contains(it));
+            for ward in if is_same { then } else { now } {
                 self.table.add_value(record, field, ward);
             }
         }
@@ -197,9 +203,14 @@ pub async fn add_page<S: Source>(
 ) -> Result<(), S::Error> {
     let mut wanted = Vec::from_iter(persons.iter().flat_map(|it| &it.data).flat_map(places));
     wanted.retain(|it| !it.0.ward.is_empty());
+    wanted.extend(Vec::from_iter(wanted.iter().map(before_reforms)));
     Box::pin(records.units.learn_places(source, &wanted)).await?;
     records.add_born_in(years, persons);
     Ok(())
+}
+
+fn before_reforms((place, _): &Dated) -> Dated {
+    (place.clone(), Some(date_to_wire(Units::FIRST_DAY)))
 }
 
 fn relative_name(relative: Option<&v1::RelatedPerson>) -> String {
@@ -222,7 +233,8 @@ fn places(data: &v1::PersonData) -> [Dated; 3] {
 mod tests {
     use super::*;
 
-    /// Ward 16663 has merged into 16666, and 16669 was split between 16672 and 16666.
+    /// Ward 16663 has merged into 16666, and 16669 was split between 16672 and 16666. Ward 16675
+    /// lost a part to 16666, and the code 16678 was reused after its ward had merged into 16666.
     struct Reformed;
 
     impl Source for Reformed {
@@ -235,9 +247,12 @@ mod tests {
             };
             let mut response = v1::GetUnitsResponse::default();
             for written in request.places {
+                let is_old = written.written.is_some();
                 let (today, or_in) = match written.place.unwrap().ward.as_str() {
                     "16663" | "16666" => (vec![unit("40"), unit("16666")], Vec::new()),
                     "16669" => (vec![unit("40"), unit("16672")], vec![unit("16666")]),
+                    "16675" if is_old => (vec![unit("40"), unit("16675")], vec![unit("16666")]),
+                    "16678" if is_old => (vec![unit("40"), unit("16666")], Vec::new()),
                     _ => (vec![unit("40")], Vec::new()),
                 };
                 response.places.push(v1::PlaceUnits {
@@ -267,7 +282,13 @@ mod tests {
     #[tokio::test]
     async fn wards_agree_across_a_reform() {
         use banyan_matching::Level::{Different, Exact};
-        for (old, level) in [("16663", Exact), ("16669", Exact), ("99999", Different)] {
+        for (old, level) in [
+            ("16663", Exact),
+            ("16669", Exact),
+            ("16675", Exact),
+            ("16678", Different),
+            ("99999", Different),
+        ] {
             let persons = [(1, old), (2, "16666")].map(|(person_id, ward)| {
                 let place = v1::Place {
                     ward: ward.to_owned(),
