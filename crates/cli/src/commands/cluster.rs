@@ -64,7 +64,7 @@ pub(crate) struct Up {
     /// Directory for keys, data and logs; an existing cluster in it is restarted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// Path to the server binary [default: banyand next to this binary]
+    /// Path to the server binary [default: the running cluster's, or banyand next to this binary]
     #[arg(long, value_name = "FILE")]
     banyand: Option<PathBuf>,
     /// Add the biometric matching service, banyan-abis; it then starts and stops with the cluster

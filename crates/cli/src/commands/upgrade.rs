@@ -226,7 +226,9 @@ impl Progress {
                  If `banyan upgrade finalize` is not running, run it to resume.",
                 level + 1
             ),
-            None if level >= latest => "This is the latest level.".to_owned(),
+            None if level >= latest => {
+                "This is the latest level that the leader supports.".to_owned()
+            }
             // Only level 2 migrates records.
             None if ready && level >= 2 => format!("Ready to finalize level {latest}."),
             None if ready => {
