@@ -114,6 +114,7 @@ impl Succession {
         if parting.forked_event.is_some() {
             parting.find_clashes(own, later, &mut self.report)?;
         }
+        carry::report_feed_losses(own, later, &mut self.report)?;
         let restrictions = Restrictions::find(own, later, &parting, relation)?;
         self.restrictions.push(restrictions);
         Ok(())
@@ -140,7 +141,7 @@ impl Succession {
         !self.commands.is_empty()
     }
 
-    /// Whether the discarded histories hold nothing that the kept state lacks.
+    /// Whether the discarded histories hold no write, and nothing to reserve or carry forward.
     pub(crate) fn is_empty(&self) -> bool {
         !self.loses_writes()
             && self.pins.is_empty()

@@ -40,9 +40,7 @@ pub(super) struct Restrictions {
     /// Its retention period for images, if that is shorter.
     retention_days: Option<u32>,
     subscriptions: Vec<(Change, &'static str)>,
-    discarded_subscriptions: Vec<String>,
     former_customers: Vec<CustomerChange>,
-    incomplete_lists: Vec<String>,
 }
 
 impl Restrictions {
@@ -67,9 +65,7 @@ impl Restrictions {
             retention_days: (is_shorter && Feature::ImageRetention.is_on(own.features()?))
                 .then_some(theirs as u32),
             subscriptions: Vec::new(),
-            discarded_subscriptions: Vec::new(),
             former_customers: former_customers(own, later, parting)?,
-            incomplete_lists: incomplete_lists(own, later)?,
         };
         for old in own.subscriptions()? {
             let new = later
@@ -78,14 +74,6 @@ impl Restrictions {
             found
                 .subscriptions
                 .extend(subscription_change(old, new, is_continuation));
-        }
-        for new in later.subscriptions()? {
-            if own
-                .subscription(new.name())?
-                .is_none_or(|it| it.salt != new.salt)
-            {
-                found.discarded_subscriptions.push(new.name().to_string());
-            }
         }
         Ok(found)
     }
@@ -189,16 +177,6 @@ impl Restrictions {
                 .carried_forward
                 .push(format!("customers {list}: {count} removed"));
         }
-        for name in self.incomplete_lists {
-            if !report.incomplete_customer_lists.contains(&name) {
-                report.incomplete_customer_lists.push(name);
-            }
-        }
-        for name in self.discarded_subscriptions {
-            if !report.discarded_subscriptions.contains(&name) {
-                report.discarded_subscriptions.push(name);
-            }
-        }
         Ok(refused)
     }
 }
@@ -285,8 +263,52 @@ fn former_customers(
     Ok(changes)
 }
 
-/// The lists in which only `later` has added or renewed a customer. That is no restriction, so it
-/// is reported and not carried.
+/// Reports the changes to the feed that only `later` has and that are not carried, because they
+/// are not restrictions. They are not commands either, so the count of discarded writes omits them.
+pub(super) fn report_feed_losses(
+    own: &ReadView,
+    later: &ReadView,
+    report: &mut RestoredState,
+) -> std::result::Result<(), ViewFault> {
+    for name in incomplete_lists(own, later)? {
+        push_once(&mut report.incomplete_customer_lists, name);
+    }
+    for new in later.subscriptions()? {
+        report_subscription(own.subscription(new.name())?.as_ref(), &new, report);
+    }
+    Ok(())
+}
+
+fn report_subscription(
+    old: Option<&StoredSubscription>,
+    new: &StoredSubscription,
+    report: &mut RestoredState,
+) {
+    let name = new.name();
+    match old.filter(|it| it.salt == new.salt) {
+        None => push_once(&mut report.discarded_subscriptions, name.to_string()),
+        Some(old) if !new.paused && (old.paused || old.owner != new.owner) => {
+            let now = if old.paused {
+                "is paused"
+            } else {
+                "has another owner"
+            };
+            let line = format!(
+                "whether subscription {name} must be resumed; it was active in the discarded history, and now {now}"
+            );
+            push_once(&mut report.unknown, line);
+        }
+        Some(_) => {}
+    }
+}
+
+fn push_once(lines: &mut Vec<String>, line: String) {
+    if !lines.contains(&line) {
+        lines.push(line);
+    }
+}
+
+/// The lists in which only `later` has added or renewed a customer.
 fn incomplete_lists(
     own: &ReadView,
     later: &ReadView,
@@ -342,7 +364,7 @@ fn subscription_change(
         None if is_continuation => {
             Some((Change::RemoveSubscription(old.name().clone()), "removed"))
         }
-        Some(new) if new.secret_version > old.secret_version => {
+        Some(new) if has_later_secret(&new, &old) => {
             let effect = if new.paused {
                 "paused, with the later secret"
             } else {
@@ -377,6 +399,12 @@ fn subscription_change(
         )),
         _ => None,
     }
+}
+
+/// Whether `new` has rotated the secret of `old`, or has revoked the secret before it.
+fn has_later_secret(new: &StoredSubscription, old: &StoredSubscription) -> bool {
+    new.secret_version > old.secret_version
+        || (new.secret_salt == old.secret_salt && new.old_secret_until_ms < old.old_secret_until_ms)
 }
 
 async fn change_feed(ledger: &mut Ledger<'_>, change: Change) -> Result<()> {
@@ -452,4 +480,50 @@ fn envelope(
         head,
         command,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn subscription(edit: fn(&mut StoredSubscription)) -> StoredSubscription {
+        let mut it = StoredSubscription {
+            name: Some(FeedName {
+                organisation: "finance".into(),
+                id: "a".into(),
+            }),
+            webhook: Some(Default::default()),
+            ..Default::default()
+        };
+        edit(&mut it);
+        it
+    }
+
+    #[test]
+    fn a_lost_subscription_resumption_or_owner_is_reported_once() {
+        let later = subscription(|it| it.delivered = 9);
+        for (old, expected) in [
+            (None, (1, 0)),
+            (Some(subscription(|it| it.salt = 1)), (1, 0)),
+            (Some(subscription(|it| it.paused = true)), (0, 1)),
+            (Some(subscription(|it| it.owner = "former".into())), (0, 1)),
+            (Some(subscription(|it| it.delivered = 1)), (0, 0)),
+        ] {
+            let mut report = RestoredState::default();
+            for _ in 0..2 {
+                report_subscription(old.as_ref(), &later, &mut report);
+            }
+            let lines = (report.discarded_subscriptions.len(), report.unknown.len());
+            assert_eq!(lines, expected);
+        }
+    }
+
+    #[test]
+    fn a_revoked_secret_stays_revoked() {
+        let overlapping = subscription(|it| it.old_secret_until_ms = 9);
+        let revoked = subscription(|it| it.old_secret_until_ms = 0);
+        let carried = subscription_change(overlapping.clone(), Some(revoked.clone()), true);
+        assert!(matches!(carried, Some((Change::PutSubscription(it), _)) if *it == revoked));
+        assert!(subscription_change(revoked, Some(overlapping), false).is_none());
+    }
 }

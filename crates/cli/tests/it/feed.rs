@@ -484,10 +484,13 @@ async fn a_restore_keeps_a_citizens_refusal_and_a_webhooks_new_url() {
         AGENCY,
         &format!("subscription update a --url {}", it.receiver.url("b")),
     );
+    it.subscribe("late");
     crate::backup::archived(&it.desk).await;
     it.cluster.kill_all().await.unwrap();
     drop(it.cluster);
-    it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --dir cluster")).ends_with(0);
+    let restored = it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --dir cluster"));
+    let report = &restored.ends_with(0).out;
+    assert!(report.contains("finance/late is discarded"), "{report}");
     it.cluster = crate::backup::start(&it.desk, &[]).await;
 
     it.refused(&add, "the citizen has ended");
