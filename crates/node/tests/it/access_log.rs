@@ -3,7 +3,8 @@
 use std::fs;
 use std::time::{Duration, Instant};
 
-use banyan_storage::{FirstStart, Identity, StoreOptions, Stores};
+use banyan_domain::Timestamp;
+use banyan_storage::{FirstStart, Identity, StoreOptions, Stores, TimeChange};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::internal_v1::{ShipRequest, StoredAccess};
 use banyan_wire::v1::access_log_client::AccessLogClient;
@@ -245,6 +246,42 @@ fn auditors_see_everything_and_citizens_the_disclosed_reads_of_their_own_record(
         .records,
         []
     );
+}
+
+#[test]
+fn a_time_range_finds_every_command_after_the_time_was_set_back() {
+    let cluster = TestCluster::start(1);
+    let service = cluster.nodes[0].as_ref().unwrap().service().unwrap();
+    let now = service.clock.now_ms();
+    for (number, hours_ahead) in [(1, 0), (2, 2), (3, 1), (4, 3)] {
+        let time = Timestamp(now + hours_ahead * 3_600_000);
+        let rewind = service.stores.state.view().unwrap().plan_rewind(time).ok();
+        let change = TimeChange {
+            time,
+            incarnation: service.consensus.incarnation(),
+            rewind: rewind.filter(|_| number == 3),
+        };
+        cluster.run(async {
+            service.consensus.set_time(change, PATIENCE).await.unwrap();
+            let request = people::submission(number, people::register(number, HA_NOI));
+            cluster.centre(0).await.submit(request).await.unwrap();
+        });
+    }
+    let mut auditor = client(&cluster, AUDITOR);
+    let mut times_at = |time| {
+        let request = ListAuditRequest {
+            since_ms: time,
+            until_ms: time,
+            ..Default::default()
+        };
+        let page = cluster.run(auditor.list_audit(request)).unwrap();
+        Vec::from_iter(page.get_ref().records.iter().map(|it| it.time_ms))
+    };
+    let all = times_at(0);
+    assert!(all.len() == 4 && all[1] < all[2], "{all:?}");
+    for time in all {
+        assert_eq!(times_at(time), [time]);
+    }
 }
 
 #[test]

@@ -95,12 +95,11 @@ impl Scan {
         let versions = self.versions(view)?;
         let indexed_from = view.counters()?.opening.map(|it| it.log_index);
         let indexed_from = indexed_from.filter(|_| !self.persons.is_empty());
-        let floor = self
-            .first_after(view, self.times.start() - 1)?
+        let indexes = self.indexes(view)?;
+        let floor = indexes
+            .start
             .max(versions.first().map_or(0, |it| it.position.index));
-        let mut before = self
-            .before
-            .min((self.first_after(view, *self.times.end())?, 0));
+        let mut before = self.before.min((indexes.end, 0));
         while before > (floor, 0) && page.cursor.is_empty() {
             let last = before.0 - u64::from(before.1 == 0);
             let from = match indexed_from.filter(|first| last >= *first) {
@@ -175,6 +174,21 @@ impl Scan {
         }
         records.sort_by_key(|it| it.position.index);
         Ok(records)
+    }
+
+    /// The log indexes that can hold commands in the time range.
+    ///
+    /// A rewind (ADR 0062) leaves commands out of order, and its position is not stored. None of
+    /// them is later than `rewound_from`, so bisection is valid only from that time on.
+    fn indexes(&self, view: &ReadView) -> Result<Range<u64>, ViewFault> {
+        let rewound_from = view.features()?.time.rewound_from.get();
+        let (since, until) = (*self.times.start(), *self.times.end());
+        let start = if since > rewound_from {
+            self.first_after(view, since - 1)?
+        } else {
+            0
+        };
+        Ok(start..self.first_after(view, until.max(rewound_from))?)
     }
 
     /// The log index from which all commands are later than `time`.
