@@ -50,8 +50,7 @@ impl Restrictions {
         parting: &Parting,
         relation: Relation,
     ) -> std::result::Result<Self, ViewFault> {
-        // The kept history may since have lifted what the last shared command restricted.
-        let since = Timestamp(parting.time.get() + i64::from(parting.own_goes_on));
+        let since = parting.carried_since(later)?;
         let is_continuation = relation == Relation::Continuation && !parting.own_goes_on;
         let [ours, theirs] = [own, later].map(|it| it.card_number(&CardKey::ImageRetention));
         let (ours, theirs) = (ours?, theirs?);
@@ -484,7 +483,73 @@ fn envelope(
 
 #[cfg(test)]
 mod tests {
+    use banyan_domain::{FeatureLevel, Position};
+    use banyan_storage::{
+        EntryKind, FirstStart, Identity, LogRecord, StateEntry, StoreOptions, Stores, TimeChange,
+        UpgradeStep,
+    };
+
     use super::*;
+
+    #[test]
+    fn commands_after_a_rewind_are_searched_for_restrictions() {
+        let directory = tempfile::tempdir().unwrap();
+        let identity = Identity {
+            cluster: "test".to_owned(),
+            node: 1,
+        };
+        let options = StoreOptions::default();
+        let stores =
+            Stores::open(directory.path(), &identity, FirstStart::Permitted, &options).unwrap();
+        let apply = |index, kind| {
+            let record = LogRecord {
+                index,
+                term: 1,
+                bytes: vec![0].into(),
+            };
+            let (sender, synced) = std::sync::mpsc::channel();
+            stores
+                .log
+                .append(vec![record], Box::new(move |it| drop(sender.send(it))))
+                .unwrap();
+            synced.recv().unwrap().unwrap();
+            let position = Position { term: 1, index };
+            stores
+                .state
+                .apply(vec![StateEntry { position, kind }])
+                .wait()
+                .unwrap();
+            stores.state.view().unwrap()
+        };
+        let carried = Carried {
+            line: String::new(),
+            command: Command::ConfigureCards(Box::default()),
+            author: None,
+        };
+        let command = |time| EntryKind::Commands {
+            time,
+            envelopes: vec![envelope(&carried, NodeId(1), time, (0, 0)).unwrap()],
+            records: Vec::new(),
+        };
+        let [right, wrong] = [0, 5].map(|day| Timestamp(1_800_000_000_000 + day * 86_400_000));
+
+        apply(
+            1,
+            EntryKind::Upgrade(UpgradeStep {
+                target: FeatureLevel::LATEST,
+                records: 100,
+            }),
+        );
+        let own = apply(2, command(wrong));
+        let since = |later| Parting::of(&own, &later)?.carried_since(&later);
+        let rewind = TimeChange {
+            time: right,
+            incarnation: 1,
+            rewind: own.plan_rewind(right).ok(),
+        };
+        assert_eq!(since(apply(3, EntryKind::Time(rewind))), Ok(wrong));
+        assert_eq!(since(apply(4, command(right))), Ok(right));
+    }
 
     fn subscription(edit: fn(&mut StoredSubscription)) -> StoredSubscription {
         let mut it = StoredSubscription {

@@ -5,7 +5,7 @@ use banyan_domain::internal::{RESTORE_PRINCIPAL, UPGRADE_PRINCIPAL};
 use banyan_domain::{
     AuditRecord, Decision, EventSequence, PersonId, Timestamp, VersionNumber, View as _, ViewFault,
 };
-use banyan_storage::internal::{first_where_not, persons_changed_from};
+use banyan_storage::internal::{first_where_not, persons_changed_from, visit_audit};
 use banyan_storage::{ReadView, Series};
 use banyan_wire::backup::RestoredState;
 
@@ -16,7 +16,7 @@ type Read<T> = Result<T, ViewFault>;
 pub(crate) struct Parting {
     /// The log index after the last shared command, and that command's time.
     pub(crate) index: u64,
-    pub(crate) time: Timestamp,
+    time: Timestamp,
     /// The sequence after the last shared event.
     pub(crate) event: u64,
     /// The same, if both states have later events.
@@ -59,6 +59,17 @@ impl Parting {
             own_goes_on: has_writes(own, index)?,
             other_goes_on: has_writes(other, index)?,
         })
+    }
+
+    /// Returns the time from which the restrictions of `other` are carried forward.
+    pub(super) fn carried_since(&self, other: &ReadView) -> Read<Timestamp> {
+        // The kept history may since have lifted what the last shared command restricted.
+        let mut since = Timestamp(self.time.get() + i64::from(self.own_goes_on));
+        // After a rewind, a later command can have an earlier time.
+        if other.features()?.time.rewound_from >= self.time {
+            visit_audit(other, self.index, |it| since = since.min(it.time))?;
+        }
+        Ok(since)
     }
 
     /// Reports the identifiers that both histories have issued since they parted. No reservation

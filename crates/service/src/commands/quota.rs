@@ -187,8 +187,10 @@ impl Service {
             let mut of_provinces = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
             service.read_local(|view| {
                 let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
+                // After a rewind of the time, the range can include other days.
+                let today = first..=view.applied()?.map_or(first, |it| it.time);
                 visit_registrations(view, first_index_since(view, first)?, |area, it| {
-                    if has_reserved_pin(view, it) != Ok(true) {
+                    if today.contains(&it.time) && has_reserved_pin(view, it) != Ok(true) {
                         let areas = of_provinces.entry(units.province_around(area)).or_default();
                         let sent = service.allotments.sent_by(&it.actor.principal, it.key);
                         areas.entry(area).or_default().insert(sent);
