@@ -169,10 +169,18 @@ pub fn run(
             "this node accepts raw values: use it for benchmarks only, not as a registry"
         );
     }
-    let started = Node::start_with(config, listeners, unknown_keys, first_start, raw_values);
+    let mut faults = banyan_storage::FaultCell::default();
+    let started = Node::start_observed(
+        config,
+        listeners,
+        unknown_keys,
+        first_start,
+        raw_values,
+        &mut faults,
+    );
     if started
         .as_ref()
-        .is_err_and(|error| remedy.cures_start(error))
+        .is_err_and(|error| remedy.cures_start(error, &faults))
     {
         restart(&remedy, &stop_asked);
     }
@@ -193,7 +201,7 @@ pub fn run(
                 return Ok(ExitCode::SUCCESS);
             }
             Wake::Ended(ended) => {
-                if remedy.cures(&ended.cause) {
+                if remedy.cures(&ended.cause, faults.get().as_ref()) {
                     restart(&remedy, &stop_asked);
                 }
                 // Everything durable is durable already, and a faulty store is not to be touched again.

@@ -15,7 +15,7 @@ use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Counter};
 use banyan_service::{
     Drills, HeldScans, NodeFacts, RegistrationQuota, Service, ServiceParts, Verifications,
 };
-use banyan_storage::{FirstStart, LONG_READS_MAX, Stores};
+use banyan_storage::{FaultCell, FirstStart, LONG_READS_MAX, Stores};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::runtime::Runtime;
@@ -97,6 +97,26 @@ impl Node {
         first_start: FirstStart,
         raw_values: RawValues,
     ) -> Result<Self, StartError> {
+        let faults = &mut FaultCell::default();
+        Self::start_observed(
+            config,
+            listeners,
+            unknown_keys,
+            first_start,
+            raw_values,
+            faults,
+        )
+    }
+
+    /// Also sets `faults` to the cell of the stores, which explains a start that fails later.
+    pub(crate) fn start_observed(
+        config: NodeConfig,
+        listeners: Listeners,
+        unknown_keys: Vec<String>,
+        first_start: FirstStart,
+        raw_values: RawValues,
+        faults: &mut FaultCell,
+    ) -> Result<Self, StartError> {
         let clock: SharedClock = Arc::new(SystemClock);
         let topology = config.topology();
         let node = config.node();
@@ -123,6 +143,7 @@ impl Node {
             "starting"
         );
         let stores = open_stores(&config, first_start)?;
+        *faults = stores.fault();
         if let Err(error) = examining::forget(&config) {
             tracing::warn!(%error, "cannot remove the files of an interrupted verification");
         }

@@ -6,11 +6,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use banyan_consensus::Member;
+use banyan_consensus::{Member, StartError as ConsensusError};
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::metrics::Metrics;
-use banyan_storage::internal::{is_encrypted, is_repair_deferred, replacement, resume_repair};
-use banyan_storage::{OpenError, drill_full_until, needs_repair};
+use banyan_storage::internal::{
+    is_encrypted, is_repair_deferred, replacement, resume_repair, state_damage,
+};
+use banyan_storage::{Fault, FaultCell, OpenError, drill_full_until, needs_repair};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -24,6 +26,8 @@ use crate::edge::http::{self, HttpParts};
 use crate::logging::chain;
 use crate::readiness::Readiness;
 
+/// The [`Fault::store`] of the state.
+const STATE: &str = "state";
 const POLL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_secs(1);
 /// A process that fails at once restarts no more often than this.
@@ -42,9 +46,29 @@ pub(crate) enum Next {
     Stop,
 }
 
+/// An error of the operating system that a restart may cure.
+#[derive(Clone, Copy)]
+enum SystemError {
+    NoSpace,
+    NoFile,
+}
+
+impl SystemError {
+    /// RocksDB and OpenRaft pass on the system's errors only as text.
+    fn is_in(self, cause: &str) -> bool {
+        let signs: &[&str] = match self {
+            Self::NoSpace => &["No space left on device", "quota exceeded"],
+            Self::NoFile => &["No such file"],
+        };
+        signs.iter().any(|sign| cause.contains(sign))
+    }
+}
+
 pub(crate) struct Remedy {
     config: NodeConfig,
     began: Instant,
+    /// The end of the last full-disk drill before this process. Each drill records a new one.
+    earlier_drill_ms: Option<i64>,
 }
 
 impl Remedy {
@@ -52,29 +76,31 @@ impl Remedy {
         Self {
             config: config.clone(),
             began: Instant::now(),
+            earlier_drill_ms: drill_end_ms(config),
         }
     }
 
-    /// Whether a restart can cure the fault that ended the node.
-    pub(crate) fn cures(&self, cause: &str) -> bool {
-        if cause.contains("a drill filled it") {
+    /// Whether a restart can cure what ended the node. `fault` is set if a store has failed.
+    pub(crate) fn cures(&self, cause: &str, fault: Option<&Fault>) -> bool {
+        let lacks_space = Self::is_lack_of_space(cause);
+        if lacks_space && drill_end_ms(&self.config) != self.earlier_drill_ms {
             return self.drill_is_running();
         }
+        let of_state = fault.filter(|it| it.store == STATE);
         // The next start finds out whether the state lacks the file.
-        let lacks_file = cause.contains("state store") && cause.contains("No such file");
+        let lacks_file = of_state.is_some_and(|it| SystemError::NoFile.is_in(&it.cause));
         self.can_repair()
-            || is_repair_deferred(self.config.data_dir()) && cause.contains("state store")
-            || Self::is_lack_of_space(cause)
+            || is_repair_deferred(self.config.data_dir()) && of_state.is_some()
+            || lacks_space
             || lacks_file && !self.donors().is_empty()
     }
 
     pub(crate) fn is_lack_of_space(cause: &str) -> bool {
-        let signs = ["No space left on device", "quota exceeded"];
-        signs.iter().any(|sign| cause.contains(sign))
+        SystemError::NoSpace.is_in(cause)
     }
 
-    /// Whether a restart can cure the failure of a start.
-    pub(crate) fn cures_start(&self, error: &StartError) -> bool {
+    /// Whether a restart can cure the failure of a start. `faults` is empty unless the stores opened.
+    pub(crate) fn cures_start(&self, error: &StartError, faults: &FaultCell) -> bool {
         match error {
             StartError::DataDirectory(OpenError::FoundDamaged { .. }) => return false,
             StartError::DataDirectory(OpenError::Key(error)) => {
@@ -87,7 +113,12 @@ impl Remedy {
             _ => return false,
         }
         let cause = chain(error);
-        let curable = self.cures(&cause);
+        let fault = match error {
+            StartError::DataDirectory(OpenError::Damaged(fault)) => Some(fault.clone()),
+            StartError::Consensus(ConsensusError::Recovery(_)) => fault_behind(faults, &cause),
+            _ => None,
+        };
+        let curable = self.cures(&cause, fault.as_ref());
         if curable && is_repair_deferred(self.config.data_dir()) && !self.donors().is_empty() {
             // The next start then looks for a donor first.
             let _ = resume_repair(self.config.data_dir());
@@ -152,8 +183,7 @@ impl Remedy {
     }
 
     fn drill_is_running(&self) -> bool {
-        let until = drill_full_until(self.config.data_dir()).read();
-        until.is_ok_and(|until| SystemClock.now_ms() < until)
+        drill_end_ms(&self.config).is_some_and(|until| SystemClock.now_ms() < until)
     }
 
     fn can_repair(&self) -> bool {
@@ -213,5 +243,34 @@ impl Remedy {
         });
         runtime.shutdown_timeout(RETRY);
         result
+    }
+}
+
+/// The fault behind a storage failure of consensus. A failed read of a damaged state is not sticky,
+/// so such a state is blamed unless a store has recorded a fault.
+pub(super) fn fault_behind(faults: &FaultCell, cause: &str) -> Option<Fault> {
+    let of_state = || state_damage(faults).map(|_| Fault::new(STATE, cause));
+    faults.get().or_else(of_state)
+}
+
+fn drill_end_ms(config: &NodeConfig) -> Option<i64> {
+    drill_full_until(config.data_dir()).read().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_storage::internal::report_read;
+
+    use super::*;
+
+    #[test]
+    fn the_failed_store_does_not_depend_on_the_message() {
+        let faults = FaultCell::default();
+        let blamed = |cause: &str| fault_behind(&faults, cause).map(|it| it.store);
+        assert_eq!(blamed("state store has failed"), None);
+        report_read(&faults, Fault::damage(STATE, "wrong checksum"));
+        assert_eq!(blamed("no snapshot"), Some(STATE));
+        faults.set(Fault::new("log", "sync failed"));
+        assert_eq!(blamed("state store has failed"), Some("log"));
     }
 }

@@ -16,6 +16,7 @@ use tonic_health::server::HealthReporter;
 
 use super::assembly::NodeConsensus;
 use super::error::Ended;
+use super::remedy::fault_behind;
 use crate::edge::grpc::RegistryService;
 use crate::readiness::{Readiness, Serves};
 
@@ -114,7 +115,15 @@ pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {
     let cell = stores.fault();
     let cause = tokio::select! {
         fault = cell.occurred() => fault.to_string(),
-        failure = consensus.watch_fatal() => crate::logging::chain(&failure),
+        failure = consensus.watch_fatal() => {
+            let cause = crate::logging::chain(&failure);
+            if matches!(failure, banyan_consensus::Failure::Storage(_))
+                && let Some(fault) = fault_behind(&cell, &cause)
+            {
+                cell.set(fault);
+            }
+            cause
+        }
         () = consensus.rolled_back() => {
             if let Err(error) = stores.mark_rolled_back() {
                 tracing::error!(%error, "cannot record the rollback in the data directory");
