@@ -21,9 +21,20 @@ tests:
         alertname: BanyanArchiveLagging
         exp_alerts:
           - exp_labels: { severity: critical, job: banyan }
-            exp_annotations: { summary: the log archive is more than 60 seconds behind, runbook: docs/backup.md }
+            exp_annotations: { summary: the log archive is too far behind, runbook: docs/backup.md }
       - { eval_time: 4m, alertname: BanyanAccessRecordsNotArchived }
       - { eval_time: 5m, alertname: BanyanArchiveLagging }
+
+  - name: an hourly archive is within its limit, and then past it
+    interval: 1m
+    input_series:
+      - { series: 'banyan_backup_lag_limit_seconds{job="banyan",node="voter"}', values: "43200x4" }
+      - { series: 'banyan_backup_archive_lag_seconds{job="banyan",node="voter"}', values: "43050+60x4" }
+      - { series: 'banyan_backup_access_lag_seconds{job="banyan",node="voter"}', values: "3000+60x4" }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: BanyanArchiveLagging }
+      - { eval_time: 2m, alertname: BanyanAccessRecordsNotArchived }
+      - *lagging
 
   - name: no backup was ever taken
     interval: 1m

@@ -5,7 +5,7 @@ mod archiving;
 pub(crate) mod images;
 mod operator;
 mod schedule;
-mod survey;
+pub(crate) mod survey;
 pub(crate) mod target;
 
 use std::path::Path;

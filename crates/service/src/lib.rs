@@ -71,6 +71,7 @@ pub mod internal {
     pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};
     pub use crate::health::links::answer_probe;
     pub use crate::metrics::health::measure_forecast;
+    pub use crate::metrics::set_backup_lag_limit;
     pub use crate::outbox::other_outboxes;
     pub use crate::persons::deletions::{alias_for, may_confirm_deletion};
     pub use crate::persons::imports::is_requested_outside_undo;

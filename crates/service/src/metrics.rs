@@ -119,6 +119,7 @@ pub struct Metrics {
     access_record_seconds: Histogram,
     scans_held: Gauge,
     backup_lag: [Gauge<f64, AtomicU64>; 2],
+    backup_lag_limit: Gauge<f64, AtomicU64>,
     backup_age: Gauge<f64, AtomicU64>,
     config_unknown_keys: Gauge,
     raft_role: Family<RoleLabel, Gauge>,
@@ -163,6 +164,7 @@ impl Metrics {
             access_record_seconds: latency(),
             scans_held: Gauge::default(),
             backup_lag: Default::default(),
+            backup_lag_limit: Gauge::default(),
             backup_age: Gauge::default(),
             config_unknown_keys: Gauge::default(),
             raft_role: Family::default(),
@@ -211,6 +213,12 @@ impl Metrics {
         self.jobs.register(r);
         let help = "Age of the newest restorable backup; +Inf if this node knows of none";
         r.register("backup_age_seconds", help, self.backup_age.clone());
+        let help = "Lag beyond which archiving counts as stalled; 0 without a backup key";
+        r.register(
+            "backup_lag_limit_seconds",
+            help,
+            self.backup_lag_limit.clone(),
+        );
         self.health.register(r);
         self.stores.register(r);
         let help = "Peer calls refused because of a certificate or the membership";
@@ -507,6 +515,11 @@ impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.dec();
     }
+}
+
+/// Sets the lag beyond which archiving counts as stalled, in seconds.
+pub fn set_backup_lag_limit(metrics: &Metrics, seconds: f64) {
+    metrics.backup_lag_limit.set(seconds);
 }
 
 #[cfg(test)]

@@ -82,6 +82,11 @@ struct Listing {
     damage: Option<String>,
 }
 
+/// The lag beyond which archiving counts as stalled.
+pub fn lag_limit(agent: &Agent) -> Duration {
+    STALLED_MIN.max(agent.interval() * LISTING_INTERVALS)
+}
+
 impl Agent {
     /// The result of the latest survey.
     pub fn status(&self) -> BackupStatus {
@@ -108,7 +113,7 @@ impl Agent {
                 None => has_data().then(|| failure.unwrap_or("there is none yet".into())),
             };
         }
-        let limit = STALLED_MIN.max(self.interval() * LISTING_INTERVALS);
+        let limit = lag_limit(self);
         let is_stalled = newest_ms.is_some()
             && self.started.elapsed() > limit
             && self.lag()[0] > limit.as_secs_f64();
