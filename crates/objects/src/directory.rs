@@ -8,6 +8,7 @@ use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use banyan_io::durable;
@@ -26,12 +27,18 @@ const ABANDONED: Duration = Duration::from_secs(86_400);
 pub(crate) struct Directory {
     root: PathBuf,
     threads: Arc<Semaphore>,
+    /// The most mount points that the path to the root has crossed.
+    mounts: Arc<AtomicUsize>,
 }
 
 impl Directory {
     pub(crate) fn new(root: PathBuf) -> Self {
         let threads = Arc::new(Semaphore::new(THREADS_MAX));
-        Self { root, threads }
+        Self {
+            root,
+            threads,
+            mounts: Arc::default(),
+        }
     }
 
     /// Returns a store for reading, listing and deleting, or fails if the root is missing.
@@ -74,16 +81,38 @@ impl Directory {
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let permit = self.threads.clone().acquire_owned().await;
-        let root = self.root.clone();
+        let (root, mounts) = (self.root.clone(), self.mounts.clone());
         tokio::task::spawn_blocking(move || {
             let _permit = permit;
             if !root.try_exists()? {
                 return Err(io::Error::other(format!("{} is missing", root.display())));
             }
-            work(&root)
+            check_mounted(&root, &mounts)?;
+            let result = work(&root)?;
+            // The mount may have dropped during the work.
+            check_mounted(&root, &mounts).map(|()| result)
         })
         .await?
     }
+}
+
+/// Fails if a mount has dropped and exposed the directory beneath it. Mount points are counted,
+/// because a file system can return with another device number.
+fn check_mounted(root: &Path, most: &AtomicUsize) -> io::Result<()> {
+    // The dot triggers an automount.
+    let device = |path: &Path| path.join(".").metadata().map(|it| it.dev());
+    let mut devices = root
+        .ancestors()
+        .map(device)
+        .collect::<io::Result<Vec<_>>>()?;
+    devices.dedup();
+    if most.fetch_max(devices.len(), Ordering::Relaxed) > devices.len() {
+        return Err(io::Error::other(format!(
+            "{} is no longer mounted: mount it, or restart if it has moved to this disk",
+            root.display()
+        )));
+    }
+    Ok(())
 }
 
 /// Syncs each directory's entry before creating the next. A writer that finds a directory

@@ -190,3 +190,26 @@ async fn a_store_stays_below_its_prefix(fixture: &Fixture) {
     store.delete("log/head").await.unwrap();
     assert_eq!(store.contains("log/head").await, Ok(false));
 }
+
+#[tokio::test]
+async fn nothing_is_written_beneath_a_dropped_mount() {
+    let fixture = Fixture::directories();
+    let north = fixture.path("north");
+    // A link to another file system stands for a mount.
+    let disk = tempfile::tempdir_in("/dev/shm").unwrap();
+    let mount = || {
+        fs::remove_dir(&north).expect("the mount point is empty");
+        std::os::unix::fs::symlink(disk.path(), &north).unwrap();
+    };
+    mount();
+    let objects = fixture.open_pair();
+    objects.put("a", DATA).await.unwrap();
+
+    fs::remove_file(&north).unwrap();
+    fs::create_dir(&north).unwrap();
+    let refused = objects.put("b", DATA).await;
+    assert!(matches!(refused, Err(Error::Unavailable { .. })));
+
+    mount();
+    objects.put("b", DATA).await.unwrap();
+}
