@@ -40,7 +40,7 @@ impl Database {
             encounters_max: config.encounters_max.unwrap_or(ENCOUNTERS_MAX),
         };
         let store = database.store();
-        for ids in store.list()? {
+        for ids in store.inventory()? {
             if let Ok((encounter, current_key)) = database.or_damaged(&ids, store.read(&ids)) {
                 let templates = database.matcher.decode(&encounter.items);
                 let mut index = database.index_mut();

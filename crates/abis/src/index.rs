@@ -27,7 +27,7 @@ pub(crate) struct Index {
     pub(crate) outdated: BTreeSet<Ids>,
     /// Entries whose file is encrypted with an older key.
     pub(crate) old_key: BTreeSet<Ids>,
-    /// Unreadable files. They have no entry, so the registry finds them missing and resends them.
+    /// Unreadable or lost files. They have no entry, so the registry resends them.
     pub(crate) damaged: BTreeSet<Ids>,
 }
 

@@ -3,11 +3,13 @@
 //! ```text
 //! format                       sealed: the format version and the cluster's name
 //! encounters/PERSON+ENCOUNTER  length (4 bytes) | sealed encounter, as JSON | sealed images
+//! enrolled/PERSON+ENCOUNTER    empty: marks that the encounter's file must exist
 //! ```
 //!
 //! The two parts are sealed separately, so that a start does not read the images. Callers must
 //! not write concurrently.
 
+use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -21,6 +23,7 @@ use crate::encounter::Encounter;
 
 const FORMAT: &str = "format";
 const ENCOUNTERS: &str = "encounters";
+const ENROLLED: &str = "enrolled";
 const STAGED: &str = "staged";
 
 pub(crate) struct Store {
@@ -46,10 +49,25 @@ impl Store {
             lock,
         };
         store.claim(&format!("format 1 of cluster {cluster}"))?;
+        durable::create_directory(&root.join(ENROLLED), 0o700)?;
         Ok(store)
     }
 
-    pub(crate) fn list(&self) -> io::Result<Vec<Ids>> {
+    /// Returns every encounter, including those whose file is lost. Adds the marks that a crash or
+    /// an earlier release has left out.
+    pub(crate) fn inventory(&self) -> io::Result<BTreeSet<Ids>> {
+        let mut all = self.list(ENROLLED)?;
+        for ids in self.list(ENCOUNTERS)? {
+            if !all.contains(&ids) {
+                File::create(self.mark(&ids))?;
+                all.insert(ids);
+            }
+        }
+        durable::sync(&self.root.join(ENROLLED))?;
+        Ok(all)
+    }
+
+    fn list(&self, directory: &str) -> io::Result<BTreeSet<Ids>> {
         let parse = |entry: io::Result<fs::DirEntry>| {
             let name = entry?.file_name();
             match name.to_str().and_then(|it| it.split_once('+')) {
@@ -60,11 +78,11 @@ impl Store {
                     })
                 }
                 _ => Err(io::Error::other(format!(
-                    "{name:?} does not belong in {ENCOUNTERS}/"
+                    "{name:?} does not belong in {directory}/"
                 ))),
             }
         };
-        fs::read_dir(self.root.join(ENCOUNTERS))?
+        fs::read_dir(self.root.join(directory))?
             .map(parse)
             .collect()
     }
@@ -109,11 +127,19 @@ impl Store {
     }
 
     pub(crate) fn commit(&self, ids: &Ids) -> io::Result<()> {
-        durable::rename(&self.root.join(STAGED), &self.root.join(name(ids)))
+        durable::rename(&self.root.join(STAGED), &self.root.join(name(ids)))?;
+        // The mark needs no sync, because the next start adds it again.
+        File::create(self.mark(ids)).map(drop)
     }
 
     pub(crate) fn delete(&self, ids: &Ids) -> io::Result<()> {
+        // The mark goes first, so that a crash does not make the file look lost.
+        durable::remove(&self.mark(ids))?;
         durable::remove(&self.root.join(name(ids)))
+    }
+
+    fn mark(&self, ids: &Ids) -> PathBuf {
+        self.root.join(ENROLLED).join(file_name(ids))
     }
 
     /// Refuses another cluster's data, and a wrong key, which would make all files look damaged.
@@ -163,5 +189,9 @@ impl Drop for Store {
 
 /// The path of an encounter's file within the data directory.
 pub(crate) fn name(ids: &Ids) -> String {
-    format!("{ENCOUNTERS}/{}+{}", ids.person_id, ids.encounter_id)
+    format!("{ENCOUNTERS}/{}", file_name(ids))
+}
+
+fn file_name(ids: &Ids) -> String {
+    format!("{}+{}", ids.person_id, ids.encounter_id)
 }

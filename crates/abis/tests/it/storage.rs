@@ -26,6 +26,24 @@ async fn a_damaged_encounter_stops_searches_until_it_is_replaced_or_deleted() {
 }
 
 #[tokio::test]
+async fn a_lost_file_stops_searches_until_it_is_replaced_or_deleted() {
+    let mut abis = Abis::start().await;
+    abis.enrol(1).await.unwrap();
+    // Earlier releases wrote no marks.
+    fs::remove_dir_all(abis.path("data/enrolled")).unwrap();
+    abis.restart().await;
+    abis.enrol(2).await.unwrap();
+    fs::remove_dir_all(abis.path("data/encounters")).unwrap();
+    abis.restart().await;
+    assert_unavailable(abis.find(1).await, "2 damaged");
+    assert_eq!(abis.client().contains("p1", "e").await, Ok(false));
+    abis.enrol(1).await.unwrap();
+    abis.client().delete("p2", "e").await.unwrap();
+    abis.restart().await;
+    assert_eq!(abis.find(1).await.unwrap(), ["p1"]);
+}
+
+#[tokio::test]
 async fn templates_of_another_algorithm_stop_searches_until_they_are_rebuilt() {
     let mut abis = Abis::start().await;
     abis.enrol(1).await.unwrap();
