@@ -104,7 +104,7 @@ pub struct Progress {
     pub settled: u64,
     /// Rows that are in the registry now.
     pub imported: u64,
-    /// Of those, rows that were in it before, from an earlier try.
+    /// Of those, rows that were in it before this run sent them.
     pub replayed: u64,
     /// Rows that were refused or could not be read.
     pub rejected: u64,
@@ -485,11 +485,30 @@ async fn submit(
     submissions: Vec<Submission>,
     options: SubmitOptions,
 ) -> Result<Answers, CallError> {
-    let answers = client
+    let first_sent = new_key().made();
+    let batch = client
         .submit_batch_with(submissions.clone(), &options)
-        .await?
-        .answers;
-    settle_stragglers(&client, &submissions, answers, options).await
+        .await?;
+    let is_retried = batch.stats.retries() > 0 || batch.answers.iter().any(is_open);
+    let mut answers = settle_stragglers(&client, &submissions, batch.answers, options).await?;
+    if is_retried {
+        clear_own_replays(&mut answers, first_sent);
+    }
+    Ok(answers)
+}
+
+fn is_open(answer: &Result<v1::Outcome, CallError>) -> bool {
+    answer.as_ref().is_err_and(CallError::is_retryable)
+}
+
+/// Counts a row as new if an unanswered attempt of this batch registered it.
+///
+/// An earlier run used the same keys, so only the time of the decision tells the two apart. Clock
+/// skew between this machine and the leader can therefore miscount the rows of a retried batch.
+fn clear_own_replays(answers: &mut Answers, first_sent: Timestamp) {
+    for outcome in answers.iter_mut().flatten() {
+        outcome.replayed &= outcome.time_ms < first_sent.get();
+    }
 }
 
 /// Rows whose answer was not definite, in a batch whose others were: sent again with their keys, until they are.
@@ -504,7 +523,7 @@ async fn settle_stragglers(
         let open: Vec<usize> = answers
             .iter()
             .enumerate()
-            .filter(|(_, answer)| matches!(answer, Err(error) if error.is_retryable()))
+            .filter(|(_, answer)| is_open(answer))
             .map(|(index, _)| index)
             .collect();
         if open.is_empty() || Instant::now() >= end {
@@ -555,6 +574,20 @@ pub fn importable(row: forms::Row, made: Timestamp) -> Row {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_retried_row_was_present_only_if_decided_before_its_batch_was_sent() {
+        // A row that matches another list's record has no decision, and so the time 0.
+        for (time_ms, was_present) in [(0, true), (999, true), (1_000, false), (9_000, false)] {
+            let mut answers = vec![Ok(v1::Outcome {
+                replayed: true,
+                time_ms,
+                ..Default::default()
+            })];
+            clear_own_replays(&mut answers, Timestamp(1_000));
+            assert_eq!(answers[0].as_ref().unwrap().replayed, was_present);
+        }
+    }
 
     #[test]
     fn keys_are_of_the_time_of_a_young_file_and_else_of_now() {

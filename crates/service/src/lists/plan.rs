@@ -6,7 +6,7 @@ use banyan_domain::internal::{Classifier, RowClass, RowContext, RowTerms, correc
 use banyan_domain::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::{
     Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
-    PersonVersion, UnitsOn, View as _, ViewFault,
+    PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::{NameQuery, ReadView};
 use banyan_wire::internal::{change_refused, doubt_to_wire, report_to_wire, update_refused};
@@ -78,7 +78,12 @@ impl RowContext for Caller<'_> {
 }
 
 fn outcome(result: outcome::Result, report: v1::RowReport) -> Step {
+    outcome_at(0, result, report)
+}
+
+fn outcome_at(time_ms: i64, result: outcome::Result, report: v1::RowReport) -> Step {
     Step::Answer(Answer::Outcome(v1::Outcome {
+        time_ms,
         replayed: matches!(result, outcome::Result::Accepted(_)),
         result: Some(result),
         row: Some(Box::new(report)),
@@ -174,13 +179,19 @@ impl<'a> Planner<'a> {
             }
             (_, RowClass::Same | RowClass::Stale) => {
                 let mut result = present(verdict.record.as_ref());
-                // The first answer may have been lost, and its findings with it.
+                // The first answer may have been lost, and its time and findings with it.
+                let person = verdict.record.as_ref().map(|it| it.person);
+                let first = match person.or(verdict.stranger).filter(|_| verdict.is_replay) {
+                    Some(person) => self.caller.view.version_at(person, VersionNumber(1))?,
+                    None => None,
+                };
+                let time_ms = first.map_or(0, |it| it.provenance.time.get());
                 if let outcome::Result::Accepted(it) = &mut result
                     && let Some(record) = verdict.record.filter(|_| verdict.is_replay)
                 {
                     it.findings = record.findings.iter().map(finding_to_wire).collect();
                 }
-                return Ok(outcome(result, report));
+                return Ok(outcome_at(time_ms, result, report));
             }
             (_, RowClass::Changed(_)) => change_refused(&verdict),
             (_, RowClass::Ambiguous(doubt, field)) => doubt_to_wire(doubt, verdict.key, field),
