@@ -133,6 +133,19 @@ async fn the_document_is_a_pdf(home: &Osia<'_>, pin: &str) -> Vec<u8> {
 }
 
 #[test]
+fn only_a_stale_read_issues_the_older_confirmation() {
+    let cluster = TestCluster::start(1);
+    let home = Osia::new(&cluster, HOME);
+    let pin = cluster.run(register(&home, "a", biographic("Hoa")));
+    cluster.run(the_document_is_a_pdf(&home, &pin));
+    let stale = home.with("Banyan-Max-Staleness-Ms", "60000");
+    cluster.run(the_document_is_a_pdf(&stale, &pin));
+    let methods = access_records(&cluster).into_iter().map(|it| it.method);
+    let issued = Vec::from_iter(methods.filter(|it| it.starts_with("Issue")));
+    assert_eq!(issued, ["IssueDocument", "IssueConfirmation"]);
+}
+
+#[test]
 #[ignore = "needs Poppler"]
 fn interop_the_document_is_a_residence_confirmation() {
     let cluster = TestCluster::start(1);
