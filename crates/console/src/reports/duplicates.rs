@@ -68,13 +68,15 @@ async fn load(page: &Page, input: &Input) -> Result<Records, ErrorDetail> {
     }
     let mut records = Records::default();
     // The national scan is by PIN, so those who await one are read first.
-    for due in [true, false]
-        .into_iter()
-        .skip(usize::from(!unit.is_empty()))
-    {
+    let passes: &[(bool, &str)] = match unit {
+        "" => &[(true, ""), (false, ""), (false, "deceased_without_pin")],
+        _ => &[(false, "")],
+    };
+    for &(due, only) in passes {
         let request = v1::ScanPersonsRequest {
             unit: unit.to_owned(),
             due,
+            only: only.to_owned(),
             purpose: page.purpose(),
             ..Default::default()
         };

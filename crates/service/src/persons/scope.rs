@@ -7,13 +7,13 @@ use banyan_domain::internal::{Area, Fault, FaultReason, may_settle, reasons};
 use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::policy::Resource;
 use banyan_domain::{
-    AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, Locality, PersonId, PersonVersion,
-    Pin, ProvinceCode, Task, Text, UnitsOn, ViewFault,
+    AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, LifeStatus, Locality, PersonId,
+    PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::internal::{
     resident_counts, unsettled_counts, visit_all_tasks, work_localities,
 };
-use banyan_storage::{Guest, ReadView, schema};
+use banyan_storage::{Guest, ReadView, Series, schema};
 use banyan_wire::person::{self, date_to_wire};
 use banyan_wire::v1::{self, ScanPersonsRequest};
 
@@ -34,6 +34,8 @@ pub(crate) enum Scope {
     },
     /// Those who are to get a number: a first one, or another one.
     Due,
+    /// By record: those who died without a number. No index has them, so every record is read.
+    DeceasedWithoutPin,
     /// By units: those who stay in the area.
     Guests(Guests),
     /// By record: those that an import made.
@@ -80,7 +82,7 @@ impl Stand {
             Scope::Residents { .. } => {
                 schema::parse_domicile_key(bytes).map(|it| Self::Resident(it.0, it.1))
             }
-            Scope::Due | Scope::Import(_) => {
+            Scope::Due | Scope::DeceasedWithoutPin | Scope::Import(_) => {
                 (bytes.len() == 8).then_some(Self::Record(PersonId(last)))
             }
             Scope::Guests(_) => Guest::parse(bytes).map(Self::Guest),
@@ -116,6 +118,19 @@ impl Scope {
         }
         if matches!(&*request.only, "temporary" | "short_stays") {
             return Guests::parse(request, faults).map(Self::Guests);
+        }
+        if request.only == "deceased_without_pin" {
+            let others = [
+                &request.province,
+                &request.unit,
+                &request.household,
+                &request.import_id,
+            ];
+            if request.due || others.iter().any(|it| !it.is_empty()) {
+                let rule = "cannot be combined with another scope";
+                faults.0.push(Fault::new("only", rule));
+            }
+            return Some(Self::DeceasedWithoutPin);
         }
         let unsettled = request.only == "unsettled";
         if unsettled && request.unit.is_empty() {
@@ -197,7 +212,7 @@ impl Scope {
         match self {
             Self::Numbers(province) => Resource::Scope(*province),
             Self::Residents { area, .. } | Self::Tasks { area, .. } => Resource::Residents(*area),
-            Self::Due => Resource::Scope(None),
+            Self::Due | Self::DeceasedWithoutPin => Resource::Scope(None),
             Self::Guests(guests) => Resource::Residents(guests.area),
             Self::Import(_) => Resource::UnreadRecord,
         }
@@ -210,6 +225,7 @@ impl Scope {
                 "only the centre and a whole province's registrars may scan its numbers"
             }
             Self::Due => "only the centre may list persons awaiting a PIN",
+            Self::DeceasedWithoutPin => "only the centre may list persons who died without a PIN",
             Self::Import(_) => "only offices may list the records of an import",
             Self::Tasks { .. } => {
                 "only the centre and the area's registrars may list a unit's tasks"
@@ -241,6 +257,7 @@ impl Scope {
                 })
             }
             Self::Guests(guests) => guests.visit(view, units, after, visit),
+            Self::DeceasedWithoutPin => visit_deceased_without_pin(view, after, visit),
             Self::Due | Self::Import(_) => {
                 let after = match after {
                     Some(Stand::Record(person)) => Some(person),
@@ -298,6 +315,31 @@ impl Scope {
             }
         }
     }
+}
+
+fn visit_deceased_without_pin(
+    view: &ReadView,
+    after: Option<Stand>,
+    mut visit: impl FnMut(Stand, PersonVersion, bool) -> bool,
+) -> Result<(), ViewFault> {
+    let reserved = view.reserved(Series::Persons)?;
+    let end = view.counters()?.next_person;
+    let mut next = reserved.at_or_after(match after {
+        Some(Stand::Record(person)) => person.get() + 1,
+        _ => 1,
+    });
+    while next < end {
+        if let Some(person) = view.version(PersonId(next))? {
+            let belongs = person.pin.is_none()
+                && person.life_status() == LifeStatus::Deceased
+                && !person.is_closed();
+            if !visit(Stand::Record(person.person), person, belongs) {
+                break;
+            }
+        }
+        next = reserved.at_or_after(next + 1);
+    }
+    Ok(())
 }
 
 /// The places of a scan, looked for once.

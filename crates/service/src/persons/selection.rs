@@ -18,7 +18,7 @@ impl Selection {
     pub(super) fn parse(text: &str) -> Result<Option<Self>, FaultReason> {
         Ok(Some(match text {
             "" => return Ok(None),
-            "temporary" | "short_stays" | "unsettled" => Self::ByScope,
+            "temporary" | "short_stays" | "unsettled" | "deceased_without_pin" => Self::ByScope,
             "absent" => Self::Absent,
             "incomplete" => Self::Counted(Measure::INCOMPLETE),
             "findings" => Self::Counted(Measure::WITH_FINDINGS),

@@ -14,6 +14,7 @@ use crate::commands::read::ReadHere;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::output::note;
 use crate::session::{Session, Usual};
 
 /// The largest page that a node serves.
@@ -69,7 +70,8 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
     let session = Session::open(global, Usual::Nobody)?;
     let mut records = Records::default();
     let mut due_as_of = None;
-    if request.province.is_empty() && request.unit.is_empty() {
+    let is_national = request.province.is_empty() && request.unit.is_empty();
+    if is_national {
         // A scan in PIN order omits persons who await a PIN. Read them first, so that one who
         // receives it between the two scans is not missed.
         let due = v1::ScanPersonsRequest {
@@ -81,7 +83,22 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
             .await
             .map_err(suggest_unit)?;
     }
-    let as_of = arguments.load(&session, request, &mut records).await?;
+    let as_of = arguments
+        .load(&session, request.clone(), &mut records)
+        .await?;
+    if is_national {
+        let deceased = v1::ScanPersonsRequest {
+            only: "deceased_without_pin".to_owned(),
+            ..request
+        };
+        match arguments.load(&session, deceased, &mut records).await {
+            Ok(_) => {}
+            Err(failure) if failure.faults.iter().any(|it| it.field == "only") => {
+                note("Persons who died without a PIN are left out: the node is older than 0.4.0.");
+            }
+            Err(failure) => return Err(failure),
+        }
+    }
 
     let (threshold, limit) = (arguments.threshold, arguments.max_histories);
     let (found, histories) =
