@@ -395,6 +395,12 @@ pub(crate) fn linked(link: &v1::Link) -> (String, String) {
         let until = end.date.as_ref().map(date).unwrap_or_default();
         text += &match end.how() {
             v1::LinkEnding::Corrected if !link.from_forms => format!(", taken back on {until}"),
+            v1::LinkEnding::Moved if link.tie() == v1::Tie::MayBeSame => {
+                format!(", until {until} (records merged)")
+            }
+            v1::LinkEnding::Moved => {
+                format!(", until {until} (link transferred to another record)")
+            }
             _ => format!(", until {until} ({how})"),
         };
     }
@@ -465,5 +471,25 @@ impl<'a> Rows<'a> {
             text.push_str(&format!(", of {}", person.nationality));
         }
         self.row(label, &text);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_that_a_merge_ended_does_not_say_that_the_person_moved() {
+        for (tie, ending) in [
+            (v1::Tie::MayBeSame, "(records merged)"),
+            (v1::Tie::Spouse, "(link transferred to another record)"),
+        ] {
+            let mut link = v1::Link::default();
+            link.set_tie(tie);
+            link.ended
+                .get_or_insert_default()
+                .set_how(v1::LinkEnding::Moved);
+            assert!(linked(&link).1.ends_with(ending));
+        }
     }
 }

@@ -170,7 +170,12 @@ fn explain(rejected: &v1::Rejected, event: Option<CommandName>) -> Failure {
         || failure.exit == Exit::Denied
             && event.is_some()
             && !has(Cause::of("denial", &Denial::OwnAffair));
-    let (advice, next) = if needs_another {
+    let (advice, next) = if has(Cause::of("revert", &RevertRule::AlreadyRequested)) {
+        (
+            "The open request awaits another officer, who repeats it without --request. To replace it, first use --withdraw.",
+            "banyan person history PIN",
+        )
+    } else if needs_another {
         (
             "Another officer must decide. Ask with --request, unless a request is already open.",
             "banyan COMMAND --request ...   # the rest as before",

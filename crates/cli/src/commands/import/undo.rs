@@ -25,6 +25,9 @@ pub(crate) struct Shape {
     records: usize,
     /// Records for which this run, or an earlier one, has taken the step.
     done: usize,
+    /// Of those, the records whose request was open before this run.
+    #[serde(skip)]
+    already_requested: usize,
     kept: Vec<Kept>,
 }
 
@@ -57,13 +60,16 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
     }
     let send = |commands| submit(&session, import.dry_run, commands);
     let kept = step
-        .take(&open, |pin| command(import, id, pin), send)
+        .take(&open, |(pin, _)| command(import, id, pin), send)
         .await?;
     shape.done += open.len() - kept.len();
+    let is_requested = |at: usize| open[at].1 == UndoState::Requested;
+    shape.already_requested = (0..open.len()).filter(|at| is_requested(*at)).count()
+        - kept.iter().filter(|it| is_requested(it.0)).count();
     shape
         .kept
         .extend(kept.into_iter().map(|(at, refusal)| Kept {
-            pin: open[at].clone(),
+            pin: open[at].0.clone(),
             reason: refusal.message,
         }));
     global.output().answer(&shape, || text(import, &shape));
@@ -79,7 +85,7 @@ async fn list(
     session: &Session,
     step: UndoStep,
     shape: &mut Shape,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Vec<(String, UndoState)>, Failure> {
     let mut scan = session.client.scan_persons(v1::ScanPersonsRequest {
         import_id: shape.import_id.clone(),
         page_size: 1_000,
@@ -102,7 +108,7 @@ async fn list(
             };
             let reason = match state {
                 UndoState::Valid | UndoState::Requested => {
-                    open.push(pin);
+                    open.push((pin, state));
                     continue;
                 }
                 UndoState::Voided if step != UndoStep::Withdraw => {
@@ -190,6 +196,12 @@ fn text(import: &Import, shape: &Shape) -> String {
         "{records} records: {done} {step}, {} kept.",
         shape.kept.len()
     );
+    if import.step.is_request() && shape.already_requested > 0 {
+        text += &format!(
+            " For {} of them, an earlier request already awaits approval and is unchanged.",
+            shape.already_requested
+        );
+    }
     if shape.dry_run {
         text += " This was a dry run: nothing was written.";
     }
