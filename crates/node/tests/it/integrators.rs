@@ -49,7 +49,7 @@ fn every_claimed_part_is_compared() {
         data("Út", "1986-01-01", "female", &ha_noi()),
         json!({"father": father}),
     ));
-    let [from, until] = [-5, 40].map(super::api::day);
+    let [from, until] = [-5, 40].map(day);
     let stay =
         json!({"place": with(vinh(), json!({"detail": "1 Thử"})), "from": from, "until": until});
     api.accepts(
