@@ -791,23 +791,21 @@ fn osia_matches_a_released_name_without_diacritics_if_the_purpose_allows_it() {
 #[test]
 fn the_centre_lists_those_who_died_without_a_pin() {
     let api = Api::start(1, "");
-    for (given, pin_later) in [("An", true), ("Ba", true), ("Cao", false), ("Du", true)] {
-        let data = data(given, "1950-02-03", "male", &vinh());
-        api.accepts(
-            CENTRE,
-            "register_person",
-            json!({"data": data, "pin_later": pin_later}),
-        );
+    let man = |given| data(given, "1950-02-03", "male", &vinh());
+    for given in ["An", "Ba", "Cao"] {
+        let form = json!({"data": man(given), "pin_later": true});
+        api.accepts(CENTRE, "register_person", form);
     }
+    let with_pin = api.person(man("Du"));
     let death = json!({"kind": "deceased", "date": day(0), "place": vinh()});
-    for pin in ["R1", "R3", "R4"] {
+    for pin in ["R1", "R3", &with_pin] {
         api.accepts(CENTRE, "record_death", json!({"pin": pin, "death": death}));
     }
     let request = json!({"only": "deceased_without_pin"});
     let page = api.ok(CENTRE, "/persons/scan", &request);
     let persons = page["persons"].as_array().unwrap().iter();
     let ids = Vec::from_iter(persons.map(|it| it["person_id"].as_u64()));
-    assert_eq!(ids, [Some(1), Some(4)]);
+    assert_eq!(ids, [Some(1), Some(3)]);
     assert_eq!(api.post(WARD, "/persons/scan", &request).0, 403);
     let mixed = with(request, json!({"unit": "40"}));
     let (_, problem) = api.post(CENTRE, "/persons/scan", &mixed);
