@@ -12,6 +12,8 @@ use banyan_drill::checks::checker::{self, Promise, Promises};
 use banyan_drill::cluster::ClusterError;
 use banyan_drill::cluster::access;
 use banyan_drill::load::history::Pin;
+use banyan_storage::Setting;
+use banyan_storage::internal::is_repair_deferred;
 use banyan_wire::v1;
 use rand_chacha::ChaCha8Rng;
 
@@ -101,7 +103,7 @@ async fn watch(
     let one = [node.to_owned()];
     match wait_for_outcome(storm, node).await {
         Ok(true) => {}
-        Ok(false) => return Ok("it set its state aside and waits for a peer".to_owned()),
+        Ok(false) => return Ok("it waits for a peer's state".to_owned()),
         Err(ClusterError::Ended { how, tail, .. }) => return Ok(ended(storm, node, &how, &tail)),
         Err(ClusterError::Elapsed(elapsed)) => {
             // Neither ended nor of use: nobody would be told what is wrong with it.
@@ -141,7 +143,12 @@ async fn watch(
 /// Returns true once the node answers, or false once it waits for a refill.
 async fn wait_for_outcome(storm: &mut Storm, node: &str) -> Result<bool, ClusterError> {
     let (one, began) = ([node.to_owned()], Instant::now());
-    let refilling = storm.arena.disks.data_of(node).join("refilling.txt");
+    let data = storm.arena.disks.data_of(node);
+    let failed_start = Setting::<Option<i64>>::at(&data, "start-failed.json");
+    let is_waiting = || {
+        data.join("refilling.txt").exists()
+            || is_repair_deferred(&data) && matches!(failed_start.read(), Ok(Some(_)))
+    };
     loop {
         match storm
             .arena
@@ -149,7 +156,7 @@ async fn wait_for_outcome(storm: &mut Storm, node: &str) -> Result<bool, Cluster
             .wait_answering(&one, Duration::from_secs(2))
             .await
         {
-            Err(ClusterError::Elapsed(_)) if refilling.exists() => return Ok(false),
+            Err(ClusterError::Elapsed(_)) if is_waiting() => return Ok(false),
             Err(ClusterError::Elapsed(_)) if began.elapsed() < SEEN_WITHIN => {}
             result => return result.map(|()| true),
         }

@@ -122,6 +122,10 @@ impl Remedy {
         if curable && is_repair_deferred(self.config.data_dir()) && !self.donors().is_empty() {
             // The next start then looks for a donor first.
             let _ = resume_repair(self.config.data_dir());
+            if !Self::is_lack_of_space(&cause) {
+                let now = Some(SystemClock.now_ms());
+                let _ = repair::failed_start(self.config.data_dir()).write(&now);
+            }
         }
         if curable {
             tracing::error!(cause, "the node cannot start");

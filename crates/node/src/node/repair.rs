@@ -30,11 +30,18 @@ use crate::logging::chain;
 const RETRY: Duration = Duration::from_secs(1);
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 const HAND_OVER_MAX: Duration = Duration::from_secs(5);
+/// A start that failed on a damaged state is repeated after this time, in case the fault has passed.
+const START_RETRY_MS: u64 = 600_000;
 const NO_DONOR: &str = "no voter can refill the state yet";
 
 /// The membership is part of the state, so a repair needs a copy of the voters outside it.
 fn saved_voters(directory: &Path) -> Setting<Vec<Member>> {
     Setting::at(directory, "voters.json")
+}
+
+/// When the damaged state last prevented a start, in Unix milliseconds.
+pub(super) fn failed_start(directory: &Path) -> Setting<Option<i64>> {
+    Setting::at(directory, "start-failed.json")
 }
 
 /// Keeps [`saved_voters`] equal to the membership.
@@ -126,6 +133,30 @@ async fn fetch(
     Err(format!("{NO_DONOR}: {}", causes.join("; ")))
 }
 
+/// Fetches a replacement. Keeps trying while a start on the damaged state would only fail again.
+async fn fetch_before_start(
+    stores: &Stores,
+    config: &NodeConfig,
+    tls: &PeerTls,
+) -> Result<(), String> {
+    let marker = failed_start(config.data_dir());
+    let (failed, mut logged) = (marker.read().unwrap_or_default(), None);
+    // The files stay in place, because the state is marked as damaged.
+    while let Err(cause) = fetch(stores, config, tls.clone()).await {
+        if failed.is_none_or(|at| SystemClock.now_ms().abs_diff(at) >= START_RETRY_MS) {
+            return Err(cause);
+        }
+        if logged.is_none_or(|at: Instant| at.elapsed() >= LOG_INTERVAL) {
+            logged = Some(Instant::now());
+            tracing::error!(cause, "waiting to replace the damaged state");
+        }
+        sleep(RETRY).await;
+    }
+    // If this fails, the marker expires.
+    let _ = marker.write(&None);
+    Ok(())
+}
+
 fn peer_tls(config: &NodeConfig) -> Result<PeerTls, StartError> {
     let credentials = Credentials::at_start(config, SystemClock.now_ms() / 1_000)?;
     Ok(credentials.files.peer_tls()?)
@@ -141,8 +172,7 @@ pub(super) async fn before_start(config: &NodeConfig) -> Result<(), StartError> 
     };
     if defer_repair(path).map_err(failed)? {
         if let Ok(stores) = Stores::open(path, &identity(config), FirstStart::Refused, &options) {
-            // The files stay in place, because the state is marked as damaged.
-            let fetched = fetch(&stores, config, tls.clone()).await.map(drop);
+            let fetched = fetch_before_start(&stores, config, &tls).await;
             close(stores).await;
             if let Err(cause) = fetched {
                 tracing::error!(cause, "starting on the damaged state");

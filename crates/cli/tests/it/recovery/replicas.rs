@@ -197,6 +197,51 @@ async fn a_cut_off_province_serves_and_queues_on_a_damaged_state_until_it_has_a_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_cannot_start_on_its_damaged_state_keeps_it_and_waits_for_a_donor() {
+    let (mut cluster, desk) = desk::cluster().await;
+    shell(
+        &desk,
+        "banyan synth --citizens 300 | banyan --as centre@central import -",
+    );
+    // After a restore the log is purged, so a start needs a checkpoint.
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    shell(&desk, "rm -r cluster/nodes/*/data");
+    json(&desk, "backup restore --from repo --dir cluster", 0);
+    let mut cluster = start(&desk, &[]).await;
+    shows(&desk, "banyan digest && echo all equal", "all equal").await;
+    let all = cluster.node_names();
+    cluster.stop_nodes(&all, WITHIN).await.unwrap();
+
+    // No checkpoint can be made of a table whose encryption header is damaged.
+    let node = "cluster/nodes/nghe-an-1";
+    shell(&desk, &format!("rm -r {node}/data/checkpoints/*"));
+    let table = shell(
+        &desk,
+        &format!("ls -S {node}/data/state/*/*.sst | head -n1"),
+    );
+    let mut bytes = fs::read(desk.folder.join(&table)).unwrap();
+    bytes[3_000] ^= 1;
+    fs::write(desk.folder.join(&table), bytes).unwrap();
+    cluster.start_node("nghe-an-1").unwrap();
+    let log = format!("cat {node}/*.log");
+    shows(&desk, &log, "waiting to replace the damaged state").await;
+    shell(&desk, &format!("test -f {table}"));
+
+    for voter in ["central-1", "recovery-1", "da-nang-1"] {
+        cluster.start_node(voter).unwrap();
+    }
+    shows(&desk, &log, "the state was repaired").await;
+    shows(&desk, "banyan digest && echo all equal", "all equal").await;
+    assert_eq!(
+        shell(&desk, &log).matches("consensus cannot start").count(),
+        1
+    );
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_node_without_a_registry_stops_nobody() {
     let (mut cluster, desk) = desk::cluster().await;
     let pin = register(&desk, 1);
