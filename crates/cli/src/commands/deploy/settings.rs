@@ -22,6 +22,12 @@ const BACKUP_KEY: &str = "secrets/backup.key";
 pub(super) const PROVINCES_KEY: &str = "secrets/backup-provinces.key";
 /// Provinces get neither these sections nor their keys.
 const CENTRAL_SECTIONS: [&str; 3] = ["images", "webhooks", "abis"];
+/// A province must not get these files from the settings that it shares with the voters.
+const SEPARATE_KEYS: [&str; 3] = [
+    "backup.key_file",
+    "encryption.key_file",
+    "encryption.previous.key_file",
+];
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -97,6 +103,7 @@ impl Settings {
                 "deploy.nodes.{node} names no node of this file"
             )));
         }
+        let common = Config(section.settings);
         let mut configs = BTreeMap::new();
         for node in topology.nodes() {
             let name = node.name();
@@ -114,7 +121,7 @@ impl Settings {
                 .parse()
                 .map_err(|error| invalid(format!("{name}.toml: {error}")))?;
             let layers = [
-                Some(&section.settings),
+                Some(&common.0),
                 section.sites.get(node.site()),
                 section.nodes.get(name),
             ];
@@ -127,6 +134,9 @@ impl Settings {
             }
             let config = Config(table);
             config.check_layout(name).map_err(invalid)?;
+            if is_province {
+                config.check_separate_keys(&common).map_err(invalid)?;
+            }
             configs.insert(name.to_owned(), config);
         }
         let package = section.package;
@@ -218,6 +228,17 @@ impl Config {
     /// Those that are copied from the workstation. An absolute path is the host's own file.
     pub(super) fn files(&self) -> impl Iterator<Item = (String, &str)> {
         self.paths().filter(|(_, path)| !path.starts_with('/'))
+    }
+
+    fn check_separate_keys(&self, common: &Self) -> Result<(), String> {
+        for (key, path) in common.files() {
+            if SEPARATE_KEYS.contains(&key.as_str()) && self.text(&key) == Some(path) {
+                return Err(format!(
+                    "{key} in [deploy.settings] would copy the voters' key to this province; set it only for the voters' sites or nodes"
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn check_layout(&self, node: &str) -> Result<(), String> {
@@ -361,6 +382,22 @@ pub(super) mod tests {
         assert_eq!(config("n1").text("log.level"), Some("warn"));
         assert_eq!(config("n2").text("log.level"), Some("debug"));
         assert_eq!(config("n2").text("log.format"), Some("json"));
+    }
+
+    #[test]
+    fn a_common_key_is_refused_if_it_would_be_copied_to_a_province() {
+        for key in SEPARATE_KEYS {
+            let common = format!("[deploy.settings]\n{key} = 'a.key'");
+            let message = settings(&common).err().unwrap().message;
+            assert!(message.contains(&format!("n4: {key} in")), "{message}");
+            for text in [
+                format!("{common}\n[deploy.sites.nghe-an]\n{key} = 'b.key'"),
+                format!("[deploy.sites.central]\n{key} = 'a.key'"),
+                format!("[deploy.settings]\n{key} = '/on/the/host.key'"),
+            ] {
+                assert!(settings(&text).is_ok(), "{text}");
+            }
+        }
     }
 
     #[test]
