@@ -126,6 +126,12 @@ pub async fn authenticate_with(provider: &Provider, token: &str) -> Result<Accou
     })
 }
 
+/// Checks an account's token against the provider's current keys.
+pub async fn revalidate(provider: &Provider, account: &Account) -> Result<(), TokenError> {
+    let audience = &provider.settings.audience;
+    provider.verify(&account.token, audience).await.map(drop)
+}
+
 /// The holder of a valid access token.
 #[derive(Clone)]
 pub struct Account {

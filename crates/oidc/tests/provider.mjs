@@ -16,6 +16,8 @@ const counts = { "/jwks": 0, "/token": 0 };
 const disabled = new Set();
 let keys = [];
 let provider;
+// So short that the console renews its token for every page.
+let lifetime = 30;
 
 /** @param {string} audience */
 const resource = (audience) => ({
@@ -54,14 +56,14 @@ function rotate(alg) {
     extraTokenClaims: (_, token) => ({ pin: token.accountId, role: "centre" }),
     issueRefreshToken: () => true,
     rotateRefreshToken: true,
-    // So short that the console renews its token for every page.
-    ttl: { AccessToken: 30 },
+    ttl: { AccessToken: () => lifetime },
   });
 }
 
 /** @type {Record<string, (query: Record<string, string>) => unknown>} */
 const controls = {
   "/test/rotate": ({ alg }) => rotate(alg),
+  "/test/lifetime": ({ seconds }) => (lifetime = Number(seconds)),
   "/test/count": ({ path }) => counts[path],
   "/test/disable": ({ login }) => disabled.add(login),
   "/test/token": async ({ login, realm, scope, seconds }) =>

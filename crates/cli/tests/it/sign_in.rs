@@ -466,14 +466,20 @@ async fn directory_changes_reach_open_sessions_and_streams(scene: &Scene) {
 
 /// Returns tokens signed with the current key and with a withdrawn one.
 fn keys_rotate(scene: &Scene) -> [String; 2] {
+    // The open session renews its token once more, and then keeps it.
+    scene.control("lifetime?seconds=3600");
+    let session = || scene.visit("an", &format!("{}/console", scene.province), "");
+    assert_eq!(session(), "200");
     let rotated = |algorithm: &str| {
         scene.control(&format!("rotate?alg={algorithm}"));
         scene.token("officers", "an")
     };
     let (first, second) = (scene.token("officers", "an"), rotated("PS256"));
     assert_eq!([scene.role(&second), scene.role(&first)], ["registrar"; 2]);
+    assert_eq!(session(), "200", "its key is still published");
     let third = rotated("ES256");
     assert_eq!(scene.role(&third), "registrar");
+    assert_eq!(session(), "401", "its key is withdrawn");
 
     let fetches = scene.count("/jwks");
     let burst = format!("{}/api/v1/whoami?[1-40]", scene.province);
