@@ -16,7 +16,8 @@ use crate::history::{CONFLICT, Fork, QUIET_INTERVALS};
 
 /// Release 0.2 did not record its interval. This was its default.
 const DEFAULT_INTERVAL_MS: u64 = 5_000;
-const WAIT_MAX_MS: u64 = 60_000;
+/// Long enough for any interval of up to a minute.
+const WAIT_MAX_MS: u64 = QUIET_INTERVALS * 60_000;
 const POLL: Duration = Duration::from_millis(200);
 const CLOCK_ERROR_MAX_MS: i64 = 3_600_000;
 
@@ -87,7 +88,11 @@ impl Repository {
                 _ => survivor = Some(voter.node),
             }
         }
-        if live.is_none() && self.advances(progress).await? {
+        let watch = progress.watch_time(SystemClock.now().get());
+        if live.is_none()
+            && let Ok(time) = watch
+            && self.advances(progress, time).await?
+        {
             live = Some((progress.current, "its archive is advancing".into()));
         }
         match (live, survivor) {
@@ -104,7 +109,7 @@ impl Repository {
             (None, Some(node)) if has_first => Err(BackupError::Invalid(format!(
                 "{node} is running, and may have writes that the archive lacks. To recover from it, follow docs/runbooks/quorum-lost.md. To discard them, stop it or pass --force"
             ))),
-            (None, _) => Ok(Guard {
+            (None, _) => watch.map(|_| Guard {
                 timeline: progress.next_timeline(has_first),
                 joins: false,
                 quiet: Some(progress),
@@ -122,16 +127,9 @@ impl Repository {
         }
     }
 
-    /// Watches the archive until it changes, or has been quiet for longer than a live one can be.
-    async fn advances(&self, before: Progress) -> Result<bool> {
-        let interval = Some(before.interval_ms)
-            .filter(|it| *it > 0)
-            .unwrap_or(DEFAULT_INTERVAL_MS);
-        let quiet_ms = (SystemClock.now().get() - before.written_ms).max(0) as u64;
-        let wait_ms = (QUIET_INTERVALS * interval)
-            .saturating_sub(quiet_ms)
-            .min(WAIT_MAX_MS);
-        let end = Instant::now() + Duration::from_millis(wait_ms);
+    /// Whether the archive changes within `time`.
+    async fn advances(&self, before: Progress, time: Duration) -> Result<bool> {
+        let end = Instant::now() + time;
         while Instant::now() < end {
             sleep(POLL).await;
             if self.progress().await? != before {
@@ -158,6 +156,24 @@ impl Repository {
 }
 
 impl Progress {
+    /// The time until the archive has been quiet for longer than a live one can be. Fails if that
+    /// is too long to wait, because a shorter watch could miss a live cluster.
+    fn watch_time(self, now_ms: i64) -> Result<Duration> {
+        let interval = Some(self.interval_ms)
+            .filter(|it| *it > 0)
+            .unwrap_or(DEFAULT_INTERVAL_MS);
+        let quiet_ms = (now_ms - self.written_ms).max(0) as u64;
+        let wait_ms = (QUIET_INTERVALS * interval).saturating_sub(quiet_ms);
+        if wait_ms > WAIT_MAX_MS {
+            return Err(BackupError::Invalid(format!(
+                "the cluster may be alive: it archives only every {} seconds. Try again in {} minutes, or make sure that every voter is stopped and pass --force",
+                interval / 1000,
+                wait_ms.div_ceil(60_000)
+            )));
+        }
+        Ok(Duration::from_millis(wait_ms))
+    }
+
     /// A node that is restored without the first voter refuses every archived timeline, and adopts
     /// the first voter's on contact.
     fn next_timeline(self, has_first: bool) -> i64 {
@@ -186,4 +202,28 @@ fn alive(sign: &str) -> BackupError {
     BackupError::Invalid(format!(
         "the cluster is alive: {sign}. To replace one node, follow docs/runbooks/machine-replaced.md. To try a restore, pass --test. To replace the whole registry, stop every voter or pass --force"
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_archive_is_watched_for_four_intervals_or_the_restore_is_refused() {
+        for (interval_ms, quiet_ms, seconds) in [
+            (0, 0, Some(20)),
+            (5_000, -9_000, Some(20)),
+            (60_000, 0, Some(240)),
+            (3_600_000, 60_000, None),
+            (3_600_000, 14_390_000, Some(10)),
+            (3_600_000, 15_000_000, Some(0)),
+        ] {
+            let progress = Progress {
+                interval_ms,
+                ..Progress::default()
+            };
+            let time = progress.watch_time(quiet_ms).ok();
+            assert_eq!(time, seconds.map(Duration::from_secs));
+        }
+    }
 }
