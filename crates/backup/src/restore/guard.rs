@@ -18,6 +18,8 @@ use crate::history::{CONFLICT, Fork, QUIET_INTERVALS};
 const DEFAULT_INTERVAL_MS: u64 = 5_000;
 /// Long enough for any interval of up to a minute.
 const WAIT_MAX_MS: u64 = QUIET_INTERVALS * 60_000;
+/// If the voters were asked directly, the archive is only a second check.
+const PROBED_WAIT_MAX_MS: u64 = 60_000;
 const POLL: Duration = Duration::from_millis(200);
 const CLOCK_ERROR_MAX_MS: i64 = 3_600_000;
 
@@ -88,7 +90,7 @@ impl Repository {
                 _ => survivor = Some(voter.node),
             }
         }
-        let watch = progress.watch_time(SystemClock.now().get());
+        let watch = progress.watch_time(SystemClock.now().get(), surroundings.probe.is_some());
         if live.is_none()
             && let Ok(time) = watch
             && self.advances(progress, time).await?
@@ -158,12 +160,15 @@ impl Repository {
 impl Progress {
     /// The time until the archive has been quiet for longer than a live one can be. Fails if that
     /// is too long to wait, because a shorter watch could miss a live cluster.
-    fn watch_time(self, now_ms: i64) -> Result<Duration> {
+    fn watch_time(self, now_ms: i64, was_probed: bool) -> Result<Duration> {
         let interval = Some(self.interval_ms)
             .filter(|it| *it > 0)
             .unwrap_or(DEFAULT_INTERVAL_MS);
         let quiet_ms = (now_ms - self.written_ms).max(0) as u64;
         let wait_ms = (QUIET_INTERVALS * interval).saturating_sub(quiet_ms);
+        if was_probed {
+            return Ok(Duration::from_millis(wait_ms.min(PROBED_WAIT_MAX_MS)));
+        }
         if wait_ms > WAIT_MAX_MS {
             return Err(BackupError::Invalid(format!(
                 "the cluster may be alive: it archives only every {} seconds. Try again in {} minutes, or make sure that every voter is stopped and pass --force",
@@ -222,7 +227,8 @@ mod tests {
                 interval_ms,
                 ..Progress::default()
             };
-            let time = progress.watch_time(quiet_ms).ok();
+            assert!(progress.watch_time(quiet_ms, true).unwrap().as_secs() <= 60);
+            let time = progress.watch_time(quiet_ms, false).ok();
             assert_eq!(time, seconds.map(Duration::from_secs));
         }
     }
