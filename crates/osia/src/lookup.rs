@@ -371,7 +371,7 @@ fn equal_values(expressions: &[Expression], names: &[&str]) -> Attributes {
         .collect()
 }
 
-fn released(uin: &str, response: v1::QueryPersonResponse) -> Attributes {
+pub(crate) fn released(uin: &str, response: v1::QueryPersonResponse) -> Attributes {
     let response = response.without_doubted();
     attributes::of(&v1::PersonVersion {
         pin: if response.replaced {

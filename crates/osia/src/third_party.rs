@@ -8,7 +8,7 @@ use crate::attributes::{self, Attributes};
 use crate::cms::biometrics::{Biometric, probe};
 use crate::error::{Error, Result};
 use crate::expression::Expression;
-use crate::lookup::{REPLACED_UIN, require_known};
+use crate::lookup::{REPLACED_UIN, released, require_known};
 use crate::reply::{self, Reply};
 use crate::request::Request;
 use crate::routes::{Route, routes};
@@ -132,16 +132,17 @@ async fn identify(request: &Request) -> Reply {
             images: probe(&search.attribute_set.biometric_data)?,
         })
         .await?;
-    let sets = found.candidates.into_iter().map(|it| {
-        let person = v1::PersonVersion {
-            pin: it.pin,
-            data: it.data,
-            life_status: it.life_status,
-            ..Default::default()
-        };
-        json!({"biographicData": attributes::of(&person)})
-    });
-    reply::json(&sets.collect::<Vec<_>>())
+    reply::json(&Vec::from_iter(found.candidates.into_iter().map(candidate)))
+}
+
+fn candidate(person: v1::IdentifiedPerson) -> serde_json::Value {
+    let response = v1::QueryPersonResponse {
+        data: person.data,
+        life_status: person.life_status,
+        under_review: person.under_review,
+        ..Default::default()
+    };
+    json!({"biographicData": released(&person.pin, response)})
 }
 
 /// An attribute set is a purpose.
@@ -165,4 +166,28 @@ async fn read(request: &Request) -> Reply {
     let mut known = request.read(uin(request)?, &wanted).await?;
     known.retain(|name, _| names.contains(name) || name == REPLACED_UIN);
     reply::json(&json!({"biographicData": known}))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_candidate_omits_values_under_review() {
+        let person = v1::IdentifiedPerson {
+            pin: "001090000001".into(),
+            data: Some(v1::PersonData {
+                sex: v1::Sex::Male.into(),
+                cmnd: "123456789".into(),
+                ..Default::default()
+            }),
+            life_status: v1::LifeStatus::Alive.into(),
+            under_review: vec!["life_status".into(), "sex".into()],
+            ..Default::default()
+        };
+        assert_eq!(
+            candidate(person),
+            json!({"biographicData": {"uin": "001090000001", "cmnd": "123456789"}})
+        );
+    }
 }

@@ -180,7 +180,12 @@ async fn identify(global: &Global, request: v1::IdentifyRequest) -> Result<Exit,
             ..Default::default()
         };
         let named = units::Named::of(&session, record::places(&person, &[])).await;
-        let fields = record::released(&person, &Default::default(), &named);
+        let response = v1::QueryPersonResponse {
+            under_review: it.under_review,
+            death_date: it.death_date,
+            ..Default::default()
+        };
+        let fields = record::released(&person, &response, &named);
         parts.push(format!("Candidate {rank}, score {:.1}\n{fields}", it.score));
     }
     let (note, exit) = if parts.is_empty() {
