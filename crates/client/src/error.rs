@@ -27,7 +27,10 @@ pub enum ConnectError {
 /// Why a call has no answer.
 ///
 /// Only [`CallError::OutcomeUnknown`] leaves open whether a write took effect, and only [`CallError::ChangeUnknown`] whether the cluster was
-/// changed; every other variant means that there was no effect.
+/// changed; every other variant means that there was no effect. The exception is a write
+/// that returns a [`Read`](crate::Read) and does not administer the cluster, such as
+/// [`change_subscription`](crate::Client::change_subscription): if a reply was lost, it may have
+/// taken effect whatever the error.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum CallError {
     /// A node refused the request: it is at fault, or the caller may not. The same request gets the same answer.
@@ -38,7 +41,8 @@ pub enum CallError {
         /// What the call took.
         stats: Stats,
     },
-    /// No node served the call before the time or the tries ran out. It had no effect.
+    /// No node served the call before the time or the tries ran out. It had no effect, with the
+    /// exception that [`CallError`] describes.
     #[error("no node served the call: {reason}")]
     Unavailable {
         /// The trouble of the last try.

@@ -38,7 +38,7 @@ macro_rules! methods {
         ///
         /// # Errors
         /// [`CallError`], never [`CallError::OutcomeUnknown`]: repeating the call does not repeat
-        /// its effect.
+        /// its effect. A write may have taken effect after [`CallError::Unavailable`], so repeat it.
         pub fn $method<'a>(
             &'a self,
             endpoint: Option<&'a str>,
