@@ -157,6 +157,7 @@ impl Restrictions {
             if let Change::PutSubscription(it) = &mut change {
                 it.paused |= current.paused;
                 it.held |= current.held;
+                it.stays_paused |= current.stays_paused;
                 it.rewound_ms = current.rewound_ms;
             }
             change_feed(ledger, change).await?;
@@ -372,6 +373,7 @@ fn subscription_change(
             let rotated = StoredSubscription {
                 paused: old.paused || new.paused,
                 held: old.held || new.held,
+                stays_paused: old.stays_paused || new.stays_paused,
                 old_secret_salt: new.old_secret_salt,
                 old_secret_until_ms: new.old_secret_until_ms,
                 secret_version: new.secret_version,
@@ -381,10 +383,11 @@ fn subscription_change(
             };
             Some((put(rotated), effect))
         }
-        Some(new) if new.held && !old.held => {
+        Some(new) if new.held && !old.held || new.stays_paused && !old.stays_paused => {
             let held = StoredSubscription {
                 paused: true,
                 held: true,
+                stays_paused: new.stays_paused,
                 ..old
             };
             Some((put(held), "paused by the centre"))

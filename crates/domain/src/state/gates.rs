@@ -137,6 +137,8 @@ features! {
     ListingsEnd: RELEASE_0_4, Enabled;
     /// Cursors and subscriptions record the units by which a subscriber knows its area.
     ReformsInFeed: RELEASE_0_4, Enabled;
+    /// An agency's pause of a subscription outlasts the centre's.
+    PauseOutlastsHold: RELEASE_0_4, Enabled;
     /// A record gets a version when a PIN in it leads elsewhere, even without a link.
     NamedPinsFollow: RELEASE_0_4, Enabled;
     /// Entries record who has granted or widened a purpose.

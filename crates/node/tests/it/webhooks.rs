@@ -186,6 +186,21 @@ fn secrets_overlap_and_only_the_centre_lifts_its_pause() {
 }
 
 #[test]
+fn an_agencys_pause_outlasts_the_centres() {
+    let it = Story::start(200, json!({}));
+    for order in [[BANK, CENTRE, CENTRE], [CENTRE, BANK, CENTRE]] {
+        for who in order {
+            assert_eq!(it.change(who, "pause", json!({})), 200);
+        }
+        it.until("state", json!("held"));
+        assert_eq!(it.change(CENTRE, "resume", json!({})), 200);
+        it.until("state", json!("paused"));
+        assert_eq!(it.change(BANK, "resume", json!({})), 200);
+        it.until("state", json!("active"));
+    }
+}
+
+#[test]
 fn a_new_url_keeps_the_backlog_and_a_removal_reports_it() {
     let it = Story::start(410, json!({}));
     it.until("state", json!("gone"));

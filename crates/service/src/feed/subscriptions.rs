@@ -1,6 +1,6 @@
 //! Adds, changes and removes subscriptions. Every request is safe to repeat.
 
-use banyan_domain::internal::{Fault, edition_of};
+use banyan_domain::internal::{Fault, Feature, edition_of};
 use banyan_domain::policy::Denial;
 use banyan_domain::{FeatureLevel, Role, View};
 use banyan_wire::directory::entry_id_typed;
@@ -97,6 +97,15 @@ pub(crate) async fn change_subscription(
     Ok(response)
 }
 
+/// Whether a further pause leaves both the centre's pause and another one in force.
+fn stays_paused(old: &StoredSubscription, is_centre: bool) -> bool {
+    if old.held {
+        old.stays_paused || !is_centre
+    } else {
+        is_centre && old.paused && !old.gone
+    }
+}
+
 fn check_form(url: &str, faults: &mut Faults) {
     if url.len() > URL_BYTES_MAX || !url.bytes().all(|byte| byte.is_ascii_graphic()) {
         let rule = format!("must be at most {URL_BYTES_MAX} visible ASCII characters");
@@ -157,7 +166,8 @@ impl Edit<'_> {
                     );
                 }
                 StoredSubscription {
-                    paused: old.gone,
+                    paused: old.gone || old.stays_paused,
+                    stays_paused: false,
                     held: false,
                     ..old
                 }
@@ -184,6 +194,8 @@ impl Edit<'_> {
             (Action::Pause, Some(old)) => StoredSubscription {
                 paused: true,
                 held: old.held || is_centre && is_extended,
+                stays_paused: Feature::PauseOutlastsHold.level() <= level
+                    && stays_paused(&old, is_centre),
                 ..old
             },
             (Action::Resume, Some(old)) => StoredSubscription {
