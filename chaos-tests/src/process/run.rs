@@ -27,6 +27,10 @@ use crate::registers::record::KINDS;
 
 /// A client's pause after each operation of the load: two cores carry seven nodes and all clients.
 const PAUSE: Duration = Duration::from_millis(25);
+/// A longer run has a light load. The scheduled jobs read the whole state, and on a large one they
+/// leave a node too little CPU time to install a snapshot before the short log has moved on.
+const FULL_LOAD_MAX: Duration = Duration::from_secs(600);
+const LIGHT_PAUSE: Duration = Duration::from_millis(400);
 /// A window of registers is ended at the first quiet moment after this time.
 const WINDOW: Duration = Duration::from_secs(60);
 /// Acknowledgements without which the cluster does not count as working again.
@@ -167,7 +171,13 @@ async fn run(
     }
     let history = History::new();
     let wall = Wall::watch(&history);
-    let load = harness::start_load(&arena.cluster, &history, seed, arguments.clients, PAUSE)?;
+    let until = Duration::from_secs_f64(arguments.minutes * 60.0);
+    let pause = if until > FULL_LOAD_MAX {
+        LIGHT_PAUSE
+    } else {
+        PAUSE
+    };
+    let load = harness::start_load(&arena.cluster, &history, seed, arguments.clients, pause)?;
     let mut run = Running {
         storm: Storm::new(arena, history.clone(), seed)?,
         kept: Kept::default(),
@@ -188,7 +198,6 @@ async fn run(
         None => possible,
     };
     ensure!(!drawn.is_empty(), "none of the faults is possible here");
-    let until = Duration::from_secs_f64(arguments.minutes * 60.0);
     Box::pin(run.faults(drawn.clone(), until, &mut rng)).await;
     let minutes = history.now().as_secs_f64() / 60.0;
     Ok(Box::pin(run.finish(load, drawn, minutes, wall, arguments)).await)
@@ -235,8 +244,8 @@ impl Running {
         while self.failed.is_none() && self.goes_on(until) {
             number += 1;
             let now = self.storm.history.now();
-            let started =
-                Window::start(&mut self.storm.arena.cluster, self.seed, number, now).await;
+            let (cluster, is_light) = (&mut self.storm.arena.cluster, until > FULL_LOAD_MAX);
+            let started = Window::start(cluster, self.seed, number, now, is_light).await;
             let Some(window) = self.keep(started) else {
                 // Some of its persons may be registered: the nodes' counts cannot be held against the history any more.
                 self.level = false;

@@ -50,11 +50,12 @@ impl Window {
         seed: u64,
         number: u64,
         now: Duration,
+        is_light: bool,
     ) -> Result<Window> {
         let recorder = Recorder::default();
         // Neither that of the load nor that of another window: the documents of births must differ.
         let seed = seed.wrapping_add(number);
-        let clients = Clients::start(cluster, &recorder, seed)
+        let clients = Clients::start_with(cluster, &recorder, seed, is_light)
             .await
             .context("the clients of registers do not start")?;
         Ok(Window {

@@ -34,6 +34,9 @@ const LOCAL_READERS: usize = 2;
 
 /// A client's pause after each operation: two cores carry seven nodes and all clients.
 const PAUSE: Duration = Duration::from_millis(15);
+/// Under a light load, clients work only in this first part of each second, so that their
+/// operations still overlap.
+const BURST_MS: u32 = 80;
 /// Share of the writes that are given up long before an election is over, so that there are some without an answer.
 const HASTY_WRITES: f64 = 0.4;
 /// Of the reads most: one that waits for a paused node keeps its client from all others.
@@ -69,6 +72,7 @@ struct Shared {
     writings: AtomicU64,
     seed: u64,
     recorder: Recorder,
+    is_light: bool,
 }
 
 /// Running clients.
@@ -133,6 +137,15 @@ impl Clients {
         recorder: &Recorder,
         seed: u64,
     ) -> Result<Clients> {
+        Self::start_with(cluster, recorder, seed, false).await
+    }
+
+    pub(crate) async fn start_with(
+        cluster: &mut LocalCluster,
+        recorder: &Recorder,
+        seed: u64,
+        is_light: bool,
+    ) -> Result<Clients> {
         let mut registers = Vec::new();
         for index in 0..PERSONS {
             registers.push(register(cluster, seed, index).await?);
@@ -145,6 +158,7 @@ impl Clients {
             writings: AtomicU64::new(1),
             seed,
             recorder: recorder.clone(),
+            is_light,
         });
         let (stop, stopped) = watch::channel(false);
         let mut tasks = JoinSet::new();
@@ -278,7 +292,13 @@ impl Worker {
                 // What is not served is counted.
                 let _ = self.read(person, &node, level, manner).await;
             }
-            tokio::time::sleep(PAUSE).await;
+            let millis = self.shared.recorder.now().subsec_millis();
+            let pause = if self.shared.is_light && millis >= BURST_MS {
+                Duration::from_millis((1_000 - millis).into())
+            } else {
+                PAUSE
+            };
+            tokio::time::sleep(pause).await;
         }
     }
 
