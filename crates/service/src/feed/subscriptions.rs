@@ -1,5 +1,7 @@
 //! Adds, changes and removes subscriptions. Every request is safe to repeat.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use banyan_domain::internal::{Fault, Feature, edition_of};
 use banyan_domain::policy::Denial;
 use banyan_domain::{FeatureLevel, Role, View};
@@ -57,6 +59,7 @@ pub(crate) async fn change_subscription(
         context,
         request,
         name: name(context, request)?,
+        was_held: AtomicBool::new(false),
     };
     let mut removed = None;
     if request.action() == Action::Remove {
@@ -142,6 +145,8 @@ struct Edit<'a> {
     context: &'a CallContext,
     request: &'a ChangeSubscriptionRequest,
     name: FeedName,
+    /// Whether an earlier plan found the centre's pause. A request is planned until nothing changes.
+    was_held: AtomicBool,
 }
 
 impl Edit<'_> {
@@ -159,6 +164,9 @@ impl Edit<'_> {
                 return Err(held());
             }
             (Action::Resume, Some(old)) if is_centre => {
+                if self.was_held.fetch_or(old.held, Ordering::Relaxed) && !old.held {
+                    return Ok(None);
+                }
                 if old.paused && !old.held {
                     return Err(
                         refused("the centre resumes only what the centre has paused")
