@@ -41,9 +41,13 @@ pub(crate) fn look_up(desk: &Desk, pin: &str, exit: i32) {
 }
 
 pub(crate) async fn archived(desk: &Desk) {
+    archived_in(desk, "repo").await;
+}
+
+pub(crate) async fn archived_in(desk: &Desk, repository: &str) {
     let now = now(desk);
     let reached = async || {
-        let list = backup(desk, "list --from repo");
+        let list = backup(desk, &format!("list --from {repository}"));
         let until = list["archived_until"].as_str().unwrap().to_owned();
         (until > now).then_some(()).ok_or(until)
     };

@@ -14,6 +14,8 @@ use super::error::StartError;
 use super::opening::runtime;
 use crate::config::NodeConfig;
 
+/// The last round may have to wait for a running one, and to copy images to a remote repository.
+const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Empty if the node has no `[backup]` section, or is a test restore.
@@ -62,7 +64,7 @@ impl Backups {
         let Some((agent, runtime)) = self.0 else {
             return;
         };
-        let last = async { tokio::time::timeout(STOP_TIMEOUT, agent.archive(true)).await };
+        let last = async { tokio::time::timeout(ARCHIVE_TIMEOUT, agent.archive(true)).await };
         if !matches!(runtime.block_on(last), Ok(Ok(()))) {
             tracing::warn!("the archive could not be completed before stopping");
         }

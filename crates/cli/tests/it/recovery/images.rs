@@ -10,7 +10,7 @@ use banyan_drill::load::cards::CardOffice;
 use banyan_objects::{Keys, Location, Store};
 
 use super::{WITHIN, finish, healthy, json, shows};
-use crate::backup::{look_up, refused, shell, start};
+use crate::backup::{archived_in, look_up, refused, shell, start};
 use crate::cards::{CENTRE, resident};
 use crate::desk::{self, Desk};
 
@@ -96,6 +96,7 @@ async fn interop_a_cluster_and_its_images_are_backed_up_to_s3_and_restored() {
     shows(&desk, &create, "14 images").await;
     let in_log = resident(&desk, 2);
     assert!(office.enrol(&in_log).await.unwrap());
+    archived_in(&desk, &repository).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
 
