@@ -11,7 +11,7 @@ use std::thread;
 use std::time::Duration;
 
 /// Where the package's service reads its configuration.
-pub(crate) const CONFIG_DIR: &str = "/etc/banyan";
+pub const CONFIG_DIR: &str = "/etc/banyan";
 /// The file that marks a directory of `banyan deploy`.
 pub const DEPLOY_RECORD: &str = "deploy.json";
 

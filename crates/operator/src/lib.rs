@@ -14,5 +14,5 @@ pub mod jobs;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cluster::files::new_key;
-    pub use crate::host::{DEPLOY_RECORD, HostError, ask_host, on_host};
+    pub use crate::host::{CONFIG_DIR, DEPLOY_RECORD, HostError, ask_host, on_host};
 }

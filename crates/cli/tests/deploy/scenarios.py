@@ -241,6 +241,14 @@ def adopted():
     assert "cannot read this cluster's data" in sh("banyan deploy apply", 2)
     edit("\npackage =", "\n# package =")
 
+    step("the adopted province is reported until it gives up the voters' backup key")
+    assert "voters' backup key" in sh("banyan deploy plan")
+    append("topology.toml", '[deploy.nodes.n4]\nbackup.key_file = "secrets/backup-provinces.key"\n')
+    before = pids(*VOTERS)
+    assert "voters' backup key" not in sh("banyan deploy apply")
+    assert pids(*VOTERS) == before
+    assert on(4, "ls /etc/banyan/secrets").split() == ["backup-provinces.key", "s3.credentials"]
+
     step("a new province that is offline is reported, and done by the next run")
     shutil.copy(authority, "secrets/s3-ca.pem")
     append("topology.toml", f'{province(5)}\n[deploy.sites.ha-tinh]{STORES}backup.ca_file = "secrets/s3-ca.pem"\n')

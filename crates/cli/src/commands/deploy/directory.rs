@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::cluster::Members;
 use super::hosts::Hosts;
 use super::plan::Plan;
-use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, is_province, unreadable};
+use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, digest, is_province, unreadable};
 use crate::exit::Exit;
 use crate::failure::Failure;
 
@@ -83,6 +83,14 @@ pub(super) enum Kind {
 pub(super) struct Wanted {
     pub(super) kind: Kind,
     pub(super) bytes: Vec<u8>,
+}
+
+impl Wanted {
+    /// The digest of each hexadecimal key in it, in order, as a host reports them.
+    pub(super) fn keys(&self) -> Vec<String> {
+        let text = String::from_utf8_lossy(&self.bytes);
+        hex_keys(&text).map(|it| digest(it.as_bytes())).collect()
+    }
 }
 
 /// By node and path: what each host should have.
@@ -456,7 +464,7 @@ impl<'a> Directory<'a> {
 }
 
 /// The keys in the text of a key file, in lower case.
-pub(super) fn hex_keys(text: &str) -> impl Iterator<Item = String> {
+fn hex_keys(text: &str) -> impl Iterator<Item = String> {
     let words = text.split(|it: char| !it.is_ascii_hexdigit());
     words.filter(|it| it.len() == 64).map(str::to_lowercase)
 }

@@ -1,5 +1,6 @@
 //! Compares what the hosts have with what they should have. Changes nothing.
 
+mod secrets;
 #[cfg(test)]
 mod tests;
 mod words;
@@ -15,7 +16,7 @@ use serde::Serialize;
 use super::Scope;
 use super::cluster::Members;
 use super::directory::{
-    BACKUP_KEY, Files, IMAGE_KEY, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted, hex_keys,
+    BACKUP_KEY, Files, IMAGE_KEY, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted,
 };
 use super::hosts::{Host, Hosts};
 use super::settings::{Package, Settings, TOPOLOGY, digest, is_province};
@@ -288,6 +289,7 @@ impl Site<'_> {
         self.check_keys(step)?;
         step.package = self.package()?;
         self.compare_files(step);
+        self.plan_secrets(step);
         self.plan_membership(step)?;
         let host = self.host;
         let is_changed = step.package.is_some() || !step.files.is_empty() || host.is_unconfirmed;
@@ -467,7 +469,8 @@ impl Site<'_> {
             let old = installed
                 .as_ref()
                 .and_then(|it| host.files.get(it.text(key)?));
-            let (Some(old), Some(new)) = (old, config.text(key).and_then(text)) else {
+            let (Some(old), Some(new)) = (old, config.text(key).and_then(|it| files.get(it)))
+            else {
                 continue;
             };
             // The first key encrypts. Images are never re-encrypted, and a province only writes.
@@ -475,7 +478,7 @@ impl Site<'_> {
                 IMAGE_KEY => usize::MAX,
                 _ => usize::from(key != BACKUP_KEY || !is_province(self.topology(), self.node)),
             };
-            let new = Vec::from_iter(hex_keys(&new).map(|it| digest(it.as_bytes())));
+            let new = new.keys();
             if old.keys.iter().take(needed).any(|it| !new.contains(it)) {
                 return Err(format!(
                     "{key} lacks a key that the node uses; keep that key in the file"
@@ -578,32 +581,6 @@ impl Site<'_> {
         };
         step.is_stale =
             old_topology.as_ref().is_none_or(is_other) || !step.files.iter().all(is_reloaded);
-
-        // Only a secret that another node has too is deleted, so nothing is lost.
-        let neighbours = || {
-            self.topology()
-                .nodes()
-                .iter()
-                .filter(|it| it.host() == node.host())
-        };
-        let is_needed =
-            |path: &String| neighbours().any(|it| self.files[it.name()].contains_key(path));
-        for (path, installed) in host
-            .files
-            .iter()
-            .filter(|it| it.0.starts_with("secrets/") && !is_needed(it.0))
-        {
-            let mut copies = self.files.values().filter_map(|it| it.get(path)).peekable();
-            if copies
-                .peek()
-                .is_some_and(|it| digest(&it.bytes) == installed.digest)
-            {
-                step.deleted.push(path.clone());
-            } else if copies.peek().is_some() {
-                step.warnings
-                    .push(format!("it does not need its own {path}; delete that"));
-            }
-        }
     }
 
     fn plan_membership(&self, step: &mut Step) -> Result<(), String> {

@@ -217,6 +217,54 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
     assert_eq!(lines[3], "delete secrets/images.key");
 }
 
+#[test]
+fn a_province_that_has_the_voters_backup_key_is_reported() {
+    let mut world = World::new();
+    assert!(world.plan().nodes.iter().all(|it| it.warnings.is_empty()));
+    let key = world.host("n1").files["secrets/backup.key"].clone();
+    world
+        .host("n4")
+        .files
+        .insert("secrets/backup.key".into(), key);
+    for path in ["secrets/backup.key", "/etc/banyan/secrets/backup.key"] {
+        world.ask_for(&format!(
+            "{IMAGES}[deploy.nodes.n4]\nbackup.key_file = '{path}'"
+        ));
+        let step = world.plan().nodes.remove(3);
+        assert!(step.warnings[0].starts_with("it has the voters' backup key"));
+        assert!(step.deleted.is_empty() && step.problems.is_empty());
+    }
+}
+
+#[test]
+fn a_provinces_spare_secret_is_deleted_if_the_voters_keep_it_and_reported_otherwise() {
+    let [voters, other] =
+        [digest(b"secrets/backup.key"), "0".repeat(64)].map(|it| digest(it.as_bytes()));
+    for (path, keys, warning) in [
+        ("secrets/backup.key", vec![&voters], None),
+        (
+            "secrets/backup.key",
+            vec![&voters, &other],
+            Some("voters' backup key"),
+        ),
+        ("secrets/backup.key", vec![], Some("does not need")),
+        ("copy.key", vec![&voters], Some("voters' backup key")),
+        ("secrets/old.key", vec![&other], Some("no setting names")),
+    ] {
+        let mut world = World::new();
+        let installed = Installed {
+            digest: String::new(),
+            keys: keys.into_iter().cloned().collect(),
+        };
+        world.host("n4").files.insert(path.into(), installed);
+        let step = world.plan().nodes.remove(3);
+        match warning {
+            Some(text) => assert!(step.deleted.is_empty() && step.warnings[0].contains(text)),
+            None => assert!(step.deleted == [path] && step.warnings.is_empty()),
+        }
+    }
+}
+
 /// Whatever is lost, silent or out of date, an ID that has run never starts on an empty disk.
 #[test]
 fn a_member_that_has_run_is_never_started_for_the_first_time() {
