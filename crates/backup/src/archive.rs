@@ -106,12 +106,12 @@ impl Replica {
         let mut head = head.map(|(head, _)| head).filter(|head| head.next > 0);
         let mut is_forked = false;
         if let Some(head) = &mut head {
-            self.check_origin(head)?;
+            self.check_origin(head).await?;
             is_forked = !self.continues(repository, history, head).await?;
         } else if let Some(before) = all.iter().rfind(|it| it.timeline == own.timeline)
             && let Ok(Some(mut head)) = or_damage(repository.head(&before.stream()).await)?
         {
-            self.check_origin(&mut head)?;
+            self.check_origin(&mut head).await?;
         }
         let conflict = if is_forked {
             Some("this cluster's log does not continue the archive, as after a revert to older disks".into())
@@ -190,7 +190,11 @@ impl Replica {
         witness(&self.view()?, index)
     }
 
-    fn check_origin(&self, head: &mut Head) -> Result<()> {
+    async fn check_origin(&self, head: &mut Head) -> Result<()> {
+        if head.origin.is_some() && self.witness(0)?.is_none() {
+            // This node may not have received the cluster's first command yet.
+            Box::pin(self.catch_up()).await?;
+        }
         let origin = self.witness(0)?.map(|(_, time)| time);
         if head.origin.is_some() && head.origin != origin {
             let cause = "the repository belongs to another cluster with the same name";
@@ -239,7 +243,7 @@ impl Replica {
         });
         let last = self.committed(index, 1)?.first().map(restore::hash_of);
         (head.next, head.last) = (index + 1, last.map(Vec::from).unwrap_or_default());
-        self.check_origin(&mut head)?;
+        self.check_origin(&mut head).await?;
         repository.put_head(&stream, &head).await?;
         Ok(claim.history)
     }

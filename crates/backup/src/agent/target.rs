@@ -21,6 +21,8 @@ use crate::error::{BackupError, Result, local};
 use crate::settings::resolved;
 
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
+/// A staler voter's probe starts no survey, which would wait for the voter to catch up.
+const SURVEY_STALENESS_MAX: Duration = Duration::from_secs(5);
 
 impl Agent {
     /// The repository that a request means; `None` if it names none and none is in use.
@@ -128,7 +130,10 @@ pub fn open_for_probe(agent: &Agent) -> BoxFuture<'_, Result<Option<Opened>>> {
             Ok(()) => {
                 // A survey from before the repository was created or taken over says nothing.
                 let survey = agent.known().survey.clone();
-                if !survey.exists || !survey.is_done {
+                let staleness = agent.replica.consensus.staleness();
+                let is_behind = staleness.is_some_and(|it| it > SURVEY_STALENESS_MAX);
+                let is_surveyed = survey.exists && survey.is_done;
+                if !is_surveyed && !is_behind {
                     agent.survey(false).await?;
                 }
                 let survey = agent.known().survey.clone();

@@ -16,7 +16,7 @@ use super::lifecycle::born;
 const LEARNER: usize = 3;
 
 /// Has one node hear nothing of some members.
-fn cut(
+pub(crate) fn cut(
     cluster: &TestCluster,
     node: usize,
     node_ids: &[u64],

@@ -2,14 +2,21 @@
 
 use std::fs;
 
-use banyan_domain::Timestamp;
+use banyan_backup::internal::open_for_probe;
+use banyan_backup::{Agent, Replica, Schedule, Settings};
+use banyan_domain::{NodeId, Timestamp};
 use banyan_service::Service;
 use banyan_storage::TimeChange;
+use banyan_wire::backup::BackupError;
 use banyan_wire::errors;
-use banyan_wire::v1::{StatusRequest, StatusResponse, SubmitRequest};
+use banyan_wire::v1::{
+    BackupTarget, RunBackupRequest, StatusRequest, StatusResponse, SubmitRequest,
+};
 
+use super::api::eventually;
 use super::certificates::{CLUSTER, Leaf, Signer};
 use super::cluster::{PATIENCE, TestCluster};
+use super::drills::cut;
 use super::http_edge::get_tls;
 use super::keys::submit;
 use super::people::{self, HA_NOI};
@@ -112,6 +119,65 @@ fn a_voter_that_does_not_replicate_does_not_count_and_a_lone_restart_has_unknown
         "/readyz/linearizable-reads",
         503,
     ));
+}
+
+#[test]
+fn a_voter_that_is_behind_does_not_blame_the_repository() {
+    let cluster = TestCluster::start_unformed(3, "[drills]\ncut_links = true\n").formed();
+    let folder = cluster.folder.path();
+    let settings = Settings {
+        key_file: folder.join("backup.key"),
+        target: BackupTarget {
+            url: folder.join("backups").display().to_string(),
+            ..Default::default()
+        },
+        interval: PATIENCE,
+    };
+    fs::write(&settings.key_file, "6b".repeat(32)).unwrap();
+    fs::create_dir(&settings.target.url).unwrap();
+    let runtime = cluster.run(async { tokio::runtime::Handle::current() });
+    let [current, behind] = [0, 2].map(|index| {
+        let service = service(&cluster, index);
+        let replica = Replica {
+            cluster: CLUSTER.to_owned(),
+            name: format!("voter-{index}"),
+            id: NodeId(index as u64 + 1),
+            voter: true,
+            consensus: service.consensus.clone(),
+            stores: service.stores.clone(),
+            images: None,
+        };
+        Agent::new(replica, settings.clone(), Schedule::default(), &runtime)
+    });
+
+    eventually("the voter is current", || {
+        service(&cluster, 2).consensus.staleness()
+    });
+    for node in 0..2 {
+        cut(&cluster, node, &[3], 600_000).unwrap();
+    }
+    cut(&cluster, 2, &[1, 2], 600_000).unwrap();
+    let first = people::submission(1, people::register(1, HA_NOI));
+    submit(&cluster, &[0, 1], &first);
+    let request = RunBackupRequest {
+        job: 1,
+        snapshot: true,
+        ..Default::default()
+    };
+    let backup = eventually("the backup ends", || {
+        let response = cluster.run(current.poll(&request));
+        response.finished.then_some(response)
+    });
+    assert_eq!(backup.failure, "");
+
+    let survey = cluster.run(behind.survey(false));
+    assert!(
+        matches!(survey, Err(BackupError::Unavailable(_))),
+        "{survey:?}"
+    );
+    assert_eq!(behind.status().conflict, None);
+    let opened = cluster.run(open_for_probe(&behind)).unwrap().unwrap();
+    assert!(!opened.is_own);
 }
 
 #[test]
