@@ -118,7 +118,6 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::NotAuthorised | Code::NotAllowedAtDecision => BY_CENTRE,
         Code::OperatorOnly => "banyan --as operator@central ...",
         Code::DeadlineExceeded => "banyan --timeout 120 ...",
-        Code::NotFormed => "banyan cluster up",
         Code::AllotmentSpent | Code::LinksNotCut | Code::DiskNotDisturbed => {
             "banyand config show --config FILE"
         }
@@ -130,6 +129,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::MembershipMismatch
         | Code::SurvivalAtRisk
         | Code::ForwarderNotTrusted
+        | Code::NotFormed
         | Code::NotLeader
         | Code::NoLeader
         | Code::NoQuorum

@@ -413,6 +413,14 @@ fn steps_of(status: &v1::StatusResponse, replace: &Replace) -> Result<Vec<Planne
 
 fn member<'a>(status: &'a v1::StatusResponse, name: &str) -> Result<&'a v1::MemberStatus, Failure> {
     let members = &status.members;
+    if members.is_empty() {
+        let text = format!(
+            "no member is called {name}: {} has not joined a cluster",
+            status.node
+        );
+        let advice = "Form a new cluster with `banyan cluster init`, or ask an existing member.";
+        return Err(Failure::new(Exit::NotFound, text).with_advice(advice));
+    }
     members
         .iter()
         .find(|member| member.node == name)

@@ -6,8 +6,9 @@ use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::limits::KEY_WINDOW_MS;
 use banyan_domain::{CalendarDate, Timestamp};
 use banyan_wire::errors::{self, Code};
+use banyan_wire::v1::change_members_request::Change;
 use banyan_wire::v1::outcome::Result as OutcomeResult;
-use banyan_wire::v1::{Accepted, Outcome, Rejected, SubmitRequest};
+use banyan_wire::v1::{Accepted, ChangeMembersRequest, Outcome, Rejected, SubmitRequest};
 
 use super::answers::outcome_of;
 use super::cluster::{TestCluster, refusal_at_deadline};
@@ -260,6 +261,19 @@ fn an_unformed_cluster_takes_no_writes_and_says_so() {
             "{status:?}"
         );
     });
+}
+
+#[test]
+fn a_membership_change_before_the_cluster_is_formed_names_the_next_step() {
+    let cluster = TestCluster::start_unformed(1, "");
+    let request = ChangeMembersRequest {
+        change: Some(Change::RemoveNodeId(2)),
+        ..Default::default()
+    };
+    let answer = cluster.run(async { cluster.admin(0).await.change_members(request).await });
+    let detail = errors::from_status(&answer.unwrap_err()).unwrap();
+    assert_eq!(detail.known_code(), Some(Code::NotFormed));
+    assert!(detail.message.contains("banyan cluster init"), "{detail:?}");
 }
 
 #[test]

@@ -21,7 +21,7 @@ use super::admin::{half, voters};
 use super::removal::check_outbox;
 use super::sites::parse_site;
 use crate::health::forecast::{Table, breaches, describe, forecast};
-use crate::pipeline::errors::not_leader;
+use crate::pipeline::errors::{not_formed, not_leader};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
@@ -42,6 +42,9 @@ pub(crate) async fn change_members(
         let rule = "must be the name of this cluster in full, or empty";
         let fault = Fault::new("override_goal", rule);
         return Err(ErrorDetail::of_faults(&[fault]));
+    }
+    if !service.consensus.status().initialized {
+        return Err(not_formed());
     }
     let outbox = match change {
         MemberChange::Remove(node) => {
@@ -327,10 +330,17 @@ fn change_detail(error: &MemberChangeError) -> ErrorDetail {
         | MemberChangeError::NoVoters
         | MemberChangeError::Votes(_)
         | MemberChangeError::Refused(_) => ErrorDetail::new(Code::MembershipMismatch, text),
-        MemberChangeError::UnderWay
-        | MemberChangeError::Unconfirmed
-        | MemberChangeError::Silent(_)
-        | MemberChangeError::Behind { .. } => ErrorDetail::new(Code::MembersNotChanged, text),
+        MemberChangeError::UnderWay | MemberChangeError::Unconfirmed => {
+            ErrorDetail::new(Code::MembersNotChanged, text)
+        }
+        MemberChangeError::Silent(_) => {
+            let text = format!("{text}: start it, and check that its peer port is reachable");
+            ErrorDetail::new(Code::MembersNotChanged, text)
+        }
+        MemberChangeError::Behind { .. } => {
+            let text = format!("{text}: it can become a voter once it has caught up");
+            ErrorDetail::new(Code::MembersNotChanged, text)
+        }
         MemberChangeError::TimedOut | MemberChangeError::LeadershipLost => {
             ErrorDetail::new(Code::MembersNotChanged, text).with_outcome_unknown()
         }

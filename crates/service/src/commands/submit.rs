@@ -369,7 +369,7 @@ pub(crate) async fn propose(
         .await
         .map_err(|error| match error {
             ProposeError::NoQuorum { .. } if !service.consensus.status().initialized => {
-                ErrorDetail::new(Code::NotFormed, "the cluster has not been formed")
+                errors::not_formed()
             }
             error => errors::propose_detail(&error),
         });

@@ -33,6 +33,13 @@ pub fn client_url(member: &Member) -> String {
     format!("https://{}", member.client_endpoint)
 }
 
+/// A node without a membership cannot tell whether the cluster exists.
+pub(crate) fn not_formed() -> ErrorDetail {
+    let text = "this node has not joined a cluster: form a new cluster with `banyan cluster init`, \
+                or add the node to an existing one with `banyan member add`";
+    ErrorDetail::new(Code::NotFormed, text)
+}
+
 pub(crate) fn no_leader() -> ErrorDetail {
     ErrorDetail::new(Code::NoLeader, "no leader is known at the moment")
         .with_retry_after(NO_LEADER_RETRY)

@@ -155,8 +155,7 @@ pub(crate) async fn serve_at_leader(
             }
             Some(leader) => forward(service, context, leader, method.clone()).await,
             None if !service.consensus.status().initialized => {
-                let text = "the cluster has not been formed";
-                return Answer::Error(ErrorDetail::new(Code::NotFormed, text));
+                return Answer::Error(errors::not_formed());
             }
             None => Answer::Error(errors::no_leader()),
         };
