@@ -141,6 +141,24 @@ impl RegistrationQuota {
         }
     }
 
+    /// Replaces the count with the registrations of `day` in the audit records.
+    fn recount(&self, view: &ReadView, day: CalendarDate) -> Result<(), ViewFault> {
+        let mut of_provinces = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
+        let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
+        // After a rewind of the time, the range can include other days.
+        let today = first..=view.applied()?.map_or(first, |it| it.time);
+        visit_registrations(view, first_index_since(view, first)?, |area, it| {
+            if today.contains(&it.time) && has_reserved_pin(view, it) != Ok(true) {
+                let areas = of_provinces.entry(units.province_around(area)).or_default();
+                let sent = self.sent_by(&it.actor.principal, it.key);
+                areas.entry(area).or_default().insert(sent);
+            }
+        })?;
+        let day = Some(day);
+        *self.today() = Today { day, of_provinces };
+        Ok(())
+    }
+
     fn today(&self) -> MutexGuard<'_, Today> {
         self.today.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -184,21 +202,7 @@ impl Service {
         // The count goes on if the caller gives up, so that a later call finds it.
         let count = move || {
             let day = CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms()));
-            let mut of_provinces = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
-            service.read_local(|view| {
-                let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
-                // After a rewind of the time, the range can include other days.
-                let today = first..=view.applied()?.map_or(first, |it| it.time);
-                visit_registrations(view, first_index_since(view, first)?, |area, it| {
-                    if today.contains(&it.time) && has_reserved_pin(view, it) != Ok(true) {
-                        let areas = of_provinces.entry(units.province_around(area)).or_default();
-                        let sent = service.allotments.sent_by(&it.actor.principal, it.key);
-                        areas.entry(area).or_default().insert(sent);
-                    }
-                })
-            })?;
-            let day = Some(day);
-            *service.allotments.today() = Today { day, of_provinces };
+            service.read_local(|view| service.allotments.recount(view, day))?;
             *counted_in = term;
             Ok(())
         };
@@ -209,7 +213,17 @@ impl Service {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::Units;
+    use banyan_domain::directory::EntryId;
+    use banyan_domain::drafts::ReservePin;
+    use banyan_domain::{
+        Actor, BirthDate, CommandHead, DocumentKind, DocumentNumber, FeatureLevel, Fingerprint,
+        LegalBasis, NodeId, Office, Place, Position, ProvinceCode, Role, Sex, SourceDocument,
+        Units,
+    };
+    use banyan_storage::{
+        EntryKind, FirstStart, Identity, LogRecord, StateEntry, StoreOptions, Stores, TimeChange,
+        UpgradeStep,
+    };
 
     use super::*;
 
@@ -224,6 +238,106 @@ mod tests {
 
     fn registrations(range: std::ops::Range<u64>) -> Vec<Registration> {
         range.map(Registration).collect()
+    }
+
+    /// An entry in which a registrar of province 40 takes one number.
+    fn reservation(number: u8, time: Timestamp) -> EntryKind {
+        let key = IdempotencyKey::new(time, [number; 10]);
+        let envelope = Envelope {
+            actor: Actor {
+                principal: Principal::new("registrar@40").unwrap(),
+                role: Role::Registrar {
+                    area: areas(["40"])[0],
+                },
+                admitted_by: NodeId(1),
+            },
+            key,
+            fingerprint: Fingerprint(*key.as_bytes()),
+            salt: number.into(),
+            head: CommandHead {
+                office: Office::new("040-TP").unwrap(),
+                legal_basis: LegalBasis::Collection,
+                document: SourceDocument {
+                    kind: DocumentKind::CollectionForm,
+                    number: DocumentNumber::new(&number.to_string()).unwrap(),
+                    issued: None,
+                },
+            },
+            command: Command::ReservePin(Box::new(ReservePin {
+                id: EntryId::new(&format!("a{number}")).unwrap(),
+                birth_date: BirthDate::parse("2020-01-01").unwrap(),
+                sex: Sex::Female,
+                place: Place {
+                    province: Some(ProvinceCode::new("40").unwrap()),
+                    ..Place::default()
+                },
+            })),
+        };
+        EntryKind::Commands {
+            time,
+            envelopes: vec![envelope],
+            records: Vec::new(),
+        }
+    }
+
+    fn apply(stores: &Stores, kind: EntryKind) {
+        let index = stores.state.applied().map_or(1, |it| it.position.index + 1);
+        let record = LogRecord {
+            index,
+            term: 1,
+            bytes: vec![0].into(),
+        };
+        let (sender, synced) = std::sync::mpsc::channel();
+        stores
+            .log
+            .append(vec![record], Box::new(move |it| drop(sender.send(it))))
+            .unwrap();
+        synced.recv().unwrap().unwrap();
+        let position = Position { term: 1, index };
+        let entries = vec![StateEntry { position, kind }];
+        stores.state.apply(entries).wait().unwrap();
+    }
+
+    #[test]
+    fn a_recount_after_a_rewind_leaves_out_other_days() {
+        let directory = tempfile::tempdir().unwrap();
+        let identity = Identity {
+            cluster: "test".to_owned(),
+            node: 1,
+        };
+        let options = StoreOptions::default();
+        let stores =
+            Stores::open(directory.path(), &identity, FirstStart::Permitted, &options).unwrap();
+        let (quota, [area]) = (RegistrationQuota::new(10), areas(["40"]));
+        let left = |now: Timestamp| {
+            let view = stores.state.view().unwrap();
+            quota
+                .recount(&view, CalendarDate::in_viet_nam(now))
+                .unwrap();
+            let refused = quota.take(area, area, &registrations(0..11), now);
+            refused.unwrap_err().left
+        };
+        let [yesterday, today, wrong] =
+            [-1, 0, 5].map(|day| Timestamp(1_800_000_000_000 + day * DAY_MS));
+        let upgrade = UpgradeStep {
+            target: FeatureLevel::LATEST,
+            records: 100,
+        };
+        apply(&stores, EntryKind::Upgrade(upgrade));
+        for (number, time) in [(1, yesterday), (2, today), (3, wrong), (4, wrong)] {
+            apply(&stores, reservation(number, time));
+        }
+        assert_eq!(left(wrong), 8);
+
+        let rewind = TimeChange {
+            time: today,
+            incarnation: 1,
+            rewind: Some(stores.state.view().unwrap().plan_rewind(today).unwrap()),
+        };
+        apply(&stores, EntryKind::Time(rewind));
+        assert_eq!(left(today), 9);
+        apply(&stores, reservation(5, today));
+        assert_eq!(left(today), 8);
     }
 
     #[test]
