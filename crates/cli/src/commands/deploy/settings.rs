@@ -129,10 +129,10 @@ impl Settings {
                 .into_iter()
                 .flatten()
                 .for_each(|it| overlay(&mut table, it));
+            let mut config = Config(table);
             if is_province {
-                table.retain(|key, _| !CENTRAL_SECTIONS.contains(&key));
+                config.trim_for_province();
             }
-            let config = Config(table);
             config.check_layout(name).map_err(invalid)?;
             if is_province {
                 config.check_separate_keys(&common).map_err(invalid)?;
@@ -228,6 +228,25 @@ impl Config {
     /// Those that are copied from the workstation. An absolute path is the host's own file.
     pub(super) fn files(&self) -> impl Iterator<Item = (String, &str)> {
         self.paths().filter(|(_, path)| !path.starts_with('/'))
+    }
+
+    /// Removes the settings whose secrets a province would hold without using them.
+    fn trim_for_province(&mut self) {
+        self.0.retain(|key, _| !CENTRAL_SECTIONS.contains(&key));
+        // Without a URL, the node follows the cluster's repository, which may be in S3.
+        let is_directory = self
+            .text("backup.url")
+            .is_some_and(|it| !it.is_empty() && !it.starts_with("s3://"));
+        if is_directory && let Some(Value::Table(backup)) = self.0.get_mut("backup") {
+            backup.remove("credentials_file");
+        }
+        if let Some(Value::Table(realms)) = self.0.get_mut("oidc") {
+            for realm in realms.iter_mut().filter_map(|it| it.1.as_table_mut()) {
+                if !realm.contains_key("client_id") {
+                    realm.remove("client_secret_file");
+                }
+            }
+        }
     }
 
     fn check_separate_keys(&self, common: &Self) -> Result<(), String> {
@@ -397,6 +416,35 @@ pub(super) mod tests {
             ] {
                 assert!(settings(&text).is_ok(), "{text}");
             }
+        }
+    }
+
+    #[test]
+    fn a_province_gets_a_common_secret_only_if_it_uses_it() {
+        let (s3, oidc) = (
+            "backup.credentials_file",
+            "oidc.officers.client_secret_file",
+        );
+        for (key, own, expected) in [
+            (s3, "", Some("common")),
+            (s3, "backup.url = 's3://backups'", Some("common")),
+            (s3, "backup.url = '/mnt/backups'", None),
+            (s3, "backup.credentials_file = 'own'", Some("own")),
+            (oidc, "", None),
+            (oidc, "oidc.officers.client_id = 'a'", Some("common")),
+            (
+                oidc,
+                "oidc.officers = { client_id = 'a', client_secret_file = 'own' }",
+                Some("own"),
+            ),
+            ("images.sites.central.credentials_file", "", None),
+            ("abis.token_file", "", None),
+        ] {
+            let text =
+                format!("[deploy.settings]\n{key} = 'common'\n[deploy.sites.nghe-an]\n{own}");
+            let configs = settings(&text).unwrap().configs;
+            assert_eq!(configs["n1"].text(key), Some("common"), "{text}");
+            assert_eq!(configs["n4"].text(key), expected, "{text}");
         }
     }
 
