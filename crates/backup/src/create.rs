@@ -55,6 +55,7 @@ impl Replica {
         let report = Box::pin(self.succeed(repository, options, false)).await?;
         let started_ms = self.catch_up().await?;
         let checkpoint = self.stores.state.checkpoint().await.map_err(local)?;
+        let feed_revision = self.view()?.feed_revision().map_err(local)?;
         let mut state = checkpoint.manifest().clone();
         let own = (self.history(&state.membership)?, state.index);
         let history = self.start_archive(repository, own, options.take_over, options.interval);
@@ -102,6 +103,7 @@ impl Replica {
             access: Box::pin(upload.access()).await?,
             lists: Vec::new(),
             image_cutoff_ms: 0,
+            feed_revision,
             damage: None,
         };
         Box::pin(upload.images(&mut manifest)).await?;

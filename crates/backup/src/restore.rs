@@ -394,12 +394,15 @@ fn bases<'a>(backups: &'a Backups, options: &RestoreOptions) -> Result<Vec<&'a M
         Until::Time(time) => it.last_write_ms.max(it.history.timeline) <= time,
         Until::Position(index) => it.checkpoint.index <= index,
     });
-    // A later backup without later writes may still hold an upgrade from after that time.
+    // A later backup without later writes may still hold a later upgrade or change to the feed.
     if let Until::Time(time) = options.until
-        && let Some(before) = all.iter().rfind(|it| it.started_ms <= time)
+        && let Some(&before) = all.iter().rfind(|it| it.started_ms <= time)
     {
-        let format = before.checkpoint.format;
-        all.retain(|it| it.started_ms <= time || it.checkpoint.format <= format);
+        let has_changed = |it: &Manifest| {
+            it.checkpoint.format > before.checkpoint.format
+                || it.history == before.history && it.feed_revision > before.feed_revision
+        };
+        all.retain(|it| it.started_ms <= time || !has_changed(it));
     }
     if all.is_empty() {
         return Err(BackupError::NotFound(format!(

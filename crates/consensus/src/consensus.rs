@@ -677,11 +677,15 @@ where
     /// See [`ProposeError`]. Updates are safe to repeat.
     pub async fn update_feed(
         &self,
-        update: FeedUpdate,
+        mut update: FeedUpdate,
         within: Duration,
     ) -> Result<(), ProposeError> {
         self.check_leads()?;
         self.check_space()?;
+        // A time from a wrong clock could end a restore too early.
+        if update.change.is_some() && self.clock_verdict() == ClockVerdict::Agreed {
+            update.leader_time_ms = self.inner.clock.now().get();
+        }
         self.inner
             .proposer
             .control(payload::feed(update), within)

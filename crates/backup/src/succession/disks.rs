@@ -180,6 +180,7 @@ pub(super) fn is_past(entry: &LogRecord, until: Until) -> Result<bool> {
             let payload = payload_of(&entry.bytes)?;
             payload.batch.is_some_and(|it| it.leader_time_ms > time)
                 || payload.upgrade.is_some_and(|it| it.leader_time_ms > time)
+                || payload.feed.is_some_and(|it| it.leader_time_ms > time)
         }
         Until::Position(last) => entry.index > last,
     })

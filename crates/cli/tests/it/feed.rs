@@ -426,6 +426,30 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_to_a_time_discards_later_subscriptions_without_a_later_write() {
+    let mut it = Story::start().await;
+    it.run("operator@central", "backup create --to repo");
+    it.subscribe("a");
+    it.run("centre@central", "subscription pause finance/a");
+    let point = crate::backup::now(&it.desk);
+    it.run("centre@central", "subscription resume finance/a");
+    it.subscribe("late");
+    it.run("operator@central", "backup create");
+    crate::backup::archived(&it.desk).await;
+    it.cluster.kill_all().await.unwrap();
+    drop(it.cluster);
+    let restore =
+        format!("banyan backup restore --from repo --confirm banyan-typed --until {point}");
+    let restored = it.desk.types(&restore);
+    let report = &restored.ends_with(0).out;
+    assert!(report.contains("finance/late is discarded"), "{report}");
+    assert!(report.contains("finance/a must be resumed"), "{report}");
+    it.cluster = crate::backup::start(&it.desk, &[]).await;
+    it.status("0/state", "held").await;
+    it.finish();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_take_over_tells_a_webhook_which_events_to_undo() {
     let mut it = Story::start().await;
     it.subscribe("a");
