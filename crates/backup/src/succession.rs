@@ -63,6 +63,8 @@ pub(crate) struct Succession {
     prints: BTreeMap<u64, u64>,
     next: BTreeMap<Series, u64>,
     restrictions: Vec<Restrictions>,
+    /// The subscriptions of the registry that is being replaced.
+    subscriptions: Vec<wire::StoredSubscription>,
     /// The writes of all discarded histories, by name.
     commands: BTreeMap<String, u64>,
     /// Writes up to this time are counted. Histories share their beginnings.
@@ -117,6 +119,7 @@ impl Succession {
         carry::report_feed_losses(own, later, &mut self.report)?;
         let restrictions = Restrictions::find(own, later, &parting, relation)?;
         self.restrictions.push(restrictions);
+        self.subscriptions = later.subscriptions()?;
         Ok(())
     }
 
@@ -181,6 +184,8 @@ impl Succession {
         for restrictions in self.restrictions {
             refused.extend(Box::pin(restrictions.apply(ledger, &mut report)).await?);
         }
+        carry::report_lost_resumptions(&ledger.view()?, &self.subscriptions, &mut report)
+            .map_err(local)?;
         Ok((report, refused))
     }
 

@@ -3,6 +3,7 @@
 //! keeps its author.
 
 mod directory;
+mod subscriptions;
 
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
@@ -21,6 +22,7 @@ use banyan_wire::record::feed::{
     Change, CustomerChange, FeedName, FeedUpdate, StoredListing, StoredSubscription,
 };
 
+use self::subscriptions::Difference;
 use super::Relation;
 use super::ledger::Ledger;
 use super::parting::Parting;
@@ -39,7 +41,7 @@ pub(super) struct Restrictions {
     requires_matching: bool,
     /// Its retention period for images, if that is shorter.
     retention_days: Option<u32>,
-    subscriptions: Vec<(Change, &'static str)>,
+    subscriptions: Vec<Difference>,
     former_customers: Vec<CustomerChange>,
 }
 
@@ -66,13 +68,15 @@ impl Restrictions {
             subscriptions: Vec::new(),
             former_customers: former_customers(own, later, parting)?,
         };
-        for old in own.subscriptions()? {
-            let new = later
-                .subscription(old.name())?
-                .filter(|it| it.salt == old.salt);
-            found
-                .subscriptions
-                .extend(subscription_change(old, new, is_continuation));
+        for kept in own.subscriptions()? {
+            found.subscriptions.push(Difference {
+                later: later
+                    .subscription(kept.name())?
+                    .filter(|it| it.salt == kept.salt),
+                kept,
+                is_continuation,
+                own_goes_on: parting.own_goes_on,
+            });
         }
         Ok(found)
     }
@@ -80,7 +84,10 @@ impl Restrictions {
     pub(super) fn is_empty(&self) -> bool {
         self.entries.is_empty()
             && self.registers.is_empty()
-            && self.subscriptions.is_empty()
+            && self
+                .subscriptions
+                .iter()
+                .all(|it| it.change(&it.kept).is_none())
             && self.former_customers.is_empty()
             && !self.requires_matching
             && self.retention_days.is_none()
@@ -144,26 +151,14 @@ impl Restrictions {
             configure(format!("retention of images: {days} days"), settings);
         }
         refused.extend(submit(ledger, commands, report).await?);
-        for (change, effect) in self.subscriptions {
-            let (name, mut change) = match &change {
-                Change::PutSubscription(it) => (it.name().clone(), change),
-                Change::RemoveSubscription(name) => (name.clone(), change),
-                _ => continue,
-            };
-            // An earlier history may have removed or paused it.
-            let Some(current) = ledger.view()?.subscription(&name).map_err(local)? else {
-                continue;
-            };
-            if let Change::PutSubscription(it) = &mut change {
-                it.paused |= current.paused;
-                it.held |= current.held;
-                it.stays_paused |= current.stays_paused;
-                it.rewound_ms = current.rewound_ms;
+        for difference in self.subscriptions {
+            let name = difference.kept.name();
+            let current = ledger.view()?.subscription(name).map_err(local)?;
+            if let Some((change, effect)) = current.and_then(|it| difference.change(&it)) {
+                change_feed(ledger, change).await?;
+                let line = format!("subscription {name}: {effect}");
+                push_once(&mut report.carried_forward, line);
             }
-            change_feed(ledger, change).await?;
-            report
-                .carried_forward
-                .push(format!("subscription {name}: {effect}"));
         }
         for change in self.former_customers {
             let count = change.remove.len() + change.expire.len() + change.refuse.len();
@@ -274,32 +269,28 @@ pub(super) fn report_feed_losses(
         push_once(&mut report.incomplete_customer_lists, name);
     }
     for new in later.subscriptions()? {
-        report_subscription(own.subscription(new.name())?.as_ref(), &new, report);
+        if own
+            .subscription(new.name())?
+            .is_none_or(|it| it.salt != new.salt)
+        {
+            push_once(&mut report.discarded_subscriptions, new.name().to_string());
+        }
     }
     Ok(())
 }
 
-fn report_subscription(
-    old: Option<&StoredSubscription>,
-    new: &StoredSubscription,
+/// Reports the subscriptions of the replaced registry that the new history has interrupted.
+pub(super) fn report_lost_resumptions(
+    view: &ReadView,
+    replaced: &[StoredSubscription],
     report: &mut RestoredState,
-) {
-    let name = new.name();
-    match old.filter(|it| it.salt == new.salt) {
-        None => push_once(&mut report.discarded_subscriptions, name.to_string()),
-        Some(old) if !new.paused && (old.paused || old.owner != new.owner) => {
-            let now = if old.paused {
-                "is paused"
-            } else {
-                "has another owner"
-            };
-            let line = format!(
-                "whether subscription {name} must be resumed; it was active in the discarded history, and now {now}"
-            );
-            push_once(&mut report.unknown, line);
-        }
-        Some(_) => {}
+) -> std::result::Result<(), ViewFault> {
+    for before in replaced {
+        let current = view.subscription(before.name())?;
+        let line = current.and_then(|it| subscriptions::lost_resumption(&it, before));
+        report.unknown.extend(line);
     }
+    Ok(())
 }
 
 fn push_once(lines: &mut Vec<String>, line: String) {
@@ -325,88 +316,6 @@ fn incomplete_lists(
         }
     }
     Ok(names)
-}
-
-fn subscription_change(
-    old: StoredSubscription,
-    new: Option<StoredSubscription>,
-    is_continuation: bool,
-) -> Option<(Change, &'static str)> {
-    let put = |it| Change::PutSubscription(Box::new(it));
-    // The agency may no longer control an address that it has left.
-    if let Some(moved) = new
-        .as_ref()
-        .filter(|it| it.webhook().url != old.webhook().url)
-    {
-        let at_new_url = StoredSubscription {
-            webhook: moved.webhook.clone(),
-            confirmed: moved.confirmed,
-            ..old.clone()
-        };
-        let (base, effect) = match is_continuation {
-            true => (at_new_url, "has the later URL"),
-            false => (
-                StoredSubscription {
-                    paused: true,
-                    ..old
-                },
-                "paused, because its URL is in doubt",
-            ),
-        };
-        let same_url = StoredSubscription {
-            webhook: base.webhook.clone(),
-            ..moved.clone()
-        };
-        let further = subscription_change(base.clone(), Some(same_url), is_continuation);
-        return Some((further.map_or_else(|| put(base), |it| it.0), effect));
-    }
-    match new {
-        None if is_continuation => {
-            Some((Change::RemoveSubscription(old.name().clone()), "removed"))
-        }
-        Some(new) if has_later_secret(&new, &old) => {
-            let effect = if new.paused {
-                "paused, with the later secret"
-            } else {
-                "has the later secret"
-            };
-            let rotated = StoredSubscription {
-                paused: old.paused || new.paused,
-                held: old.held || new.held,
-                stays_paused: old.stays_paused || new.stays_paused,
-                old_secret_salt: new.old_secret_salt,
-                old_secret_until_ms: new.old_secret_until_ms,
-                secret_version: new.secret_version,
-                secret_salt: new.secret_salt,
-                key_check: new.key_check,
-                ..old
-            };
-            Some((put(rotated), effect))
-        }
-        Some(new) if new.held && !old.held || new.stays_paused && !old.stays_paused => {
-            let held = StoredSubscription {
-                paused: true,
-                held: true,
-                stays_paused: new.stays_paused,
-                ..old
-            };
-            Some((put(held), "paused by the centre"))
-        }
-        new if !old.paused && new.as_ref().is_none_or(|it| it.paused) => Some((
-            put(StoredSubscription {
-                paused: true,
-                ..old
-            }),
-            "paused",
-        )),
-        _ => None,
-    }
-}
-
-/// Whether `new` has rotated the secret of `old`, or has revoked the secret before it.
-fn has_later_secret(new: &StoredSubscription, old: &StoredSubscription) -> bool {
-    new.secret_version > old.secret_version
-        || (new.secret_salt == old.secret_salt && new.old_secret_until_ms < old.old_secret_until_ms)
 }
 
 async fn change_feed(ledger: &mut Ledger<'_>, change: Change) -> Result<()> {
@@ -552,46 +461,5 @@ mod tests {
         };
         assert_eq!(since(apply(3, EntryKind::Time(rewind))), Ok(wrong));
         assert_eq!(since(apply(4, command(right))), Ok(right));
-    }
-
-    fn subscription(edit: fn(&mut StoredSubscription)) -> StoredSubscription {
-        let mut it = StoredSubscription {
-            name: Some(FeedName {
-                organisation: "finance".into(),
-                id: "a".into(),
-            }),
-            webhook: Some(Default::default()),
-            ..Default::default()
-        };
-        edit(&mut it);
-        it
-    }
-
-    #[test]
-    fn a_lost_subscription_resumption_or_owner_is_reported_once() {
-        let later = subscription(|it| it.delivered = 9);
-        for (old, expected) in [
-            (None, (1, 0)),
-            (Some(subscription(|it| it.salt = 1)), (1, 0)),
-            (Some(subscription(|it| it.paused = true)), (0, 1)),
-            (Some(subscription(|it| it.owner = "former".into())), (0, 1)),
-            (Some(subscription(|it| it.delivered = 1)), (0, 0)),
-        ] {
-            let mut report = RestoredState::default();
-            for _ in 0..2 {
-                report_subscription(old.as_ref(), &later, &mut report);
-            }
-            let lines = (report.discarded_subscriptions.len(), report.unknown.len());
-            assert_eq!(lines, expected);
-        }
-    }
-
-    #[test]
-    fn a_revoked_secret_stays_revoked() {
-        let overlapping = subscription(|it| it.old_secret_until_ms = 9);
-        let revoked = subscription(|it| it.old_secret_until_ms = 0);
-        let carried = subscription_change(overlapping.clone(), Some(revoked.clone()), true);
-        assert!(matches!(carried, Some((Change::PutSubscription(it), _)) if *it == revoked));
-        assert!(subscription_change(revoked, Some(overlapping), false).is_none());
     }
 }
