@@ -270,9 +270,6 @@ fn require_leader(service: &Service) -> Result<(), ErrorDetail> {
         let text = "this node is not the leader".to_owned();
         Err(errors::not_leader(consensus.leader().as_ref(), text))
     } else {
-        Err(ErrorDetail::new(
-            Code::NotFormed,
-            "the cluster has not been formed",
-        ))
+        Err(errors::not_formed())
     }
 }
