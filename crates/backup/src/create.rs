@@ -103,7 +103,7 @@ impl Replica {
             access: Box::pin(upload.access()).await?,
             lists: Vec::new(),
             image_cutoff_ms: 0,
-            feed_revision,
+            feed_revision: Some(feed_revision),
             damage: None,
         };
         Box::pin(upload.images(&mut manifest)).await?;

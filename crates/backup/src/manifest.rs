@@ -45,9 +45,9 @@ pub(crate) struct Manifest {
     /// The repository no longer has the images of applications that were abandoned before this.
     #[serde(default)]
     pub(crate) image_cutoff_ms: i64,
-    /// The number of changes to subscriptions, topics and customer lists. 0 before release 0.4.
+    /// The number of changes to subscriptions, topics and customer lists. Unset before release 0.4.
     #[serde(default)]
-    pub(crate) feed_revision: u64,
+    pub(crate) feed_revision: Option<u64>,
     /// Set if only the spare copy could be read.
     #[serde(skip)]
     pub(crate) damage: Option<String>,

@@ -400,7 +400,9 @@ fn bases<'a>(backups: &'a Backups, options: &RestoreOptions) -> Result<Vec<&'a M
     {
         let has_changed = |it: &Manifest| {
             it.checkpoint.format > before.checkpoint.format
-                || it.history == before.history && it.feed_revision > before.feed_revision
+                || it.history == before.history
+                    && before.feed_revision.is_some()
+                    && it.feed_revision > before.feed_revision
         };
         all.retain(|it| it.started_ms <= time || !has_changed(it));
     }

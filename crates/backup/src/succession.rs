@@ -50,6 +50,8 @@ pub(crate) enum Relation {
     Continuation,
     /// It may never have had some of what the kept state has.
     Branch,
+    /// A branch that the running cluster takes over.
+    Rival,
     /// A take-over has already discarded it. Only its identifiers count.
     Abandoned,
 }

@@ -186,7 +186,7 @@ impl<'a> Restore<'a> {
             }
         };
         Err(BackupError::NotFound(format!(
-            "the archive after backup {} is complete only until {end}; choose an earlier point, or omit --until",
+            "the archive after backup {} is complete only until {end}; choose an earlier point, name a later backup with --backup, or omit --until",
             base.summary.id
         )))
     }

@@ -75,7 +75,7 @@ impl Restrictions {
                     .filter(|it| it.salt == kept.salt),
                 kept,
                 is_continuation,
-                own_goes_on: parting.own_goes_on,
+                own_goes_on: parting.own_goes_on || relation == Relation::Rival,
             });
         }
         Ok(found)

@@ -175,7 +175,7 @@ impl Replica {
                 continue;
             };
             let (own, place) = (&self.stores.state, (&mut disks, workspace));
-            Box::pin(archive.discard(succession, own, (newest, Relation::Branch), place)).await?;
+            Box::pin(archive.discard(succession, own, (newest, Relation::Rival), place)).await?;
         }
         let _ = std::fs::remove_dir_all(workspace.path);
         let report = &mut succession.report;

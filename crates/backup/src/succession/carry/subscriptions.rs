@@ -8,7 +8,7 @@ pub(super) struct Difference {
     pub(super) later: Option<StoredSubscription>,
     /// Whether the discarded history directly continued the kept state.
     pub(super) is_continuation: bool,
-    /// Whether the kept state has writes that the discarded history lacks.
+    /// Whether the kept state may have changes that the discarded history lacks.
     pub(super) own_goes_on: bool,
 }
 
@@ -48,11 +48,13 @@ impl Difference {
         if later.webhook().url == new.webhook().url {
             return None;
         }
-        if !self.own_goes_on {
+        // This history may have missed the move that another one has carried.
+        let has_moved = later.webhook().url != self.kept.webhook().url;
+        if has_moved && !self.own_goes_on {
             new.webhook.clone_from(&later.webhook);
             new.confirmed = later.confirmed;
         }
-        if self.is_continuation {
+        if has_moved && self.is_continuation {
             return Some("has the later URL");
         }
         new.paused = true;
@@ -62,9 +64,13 @@ impl Difference {
 
 /// Carries a rotation, or the revocation of the previous secret.
 fn carry_secret(later: &StoredSubscription, new: &mut StoredSubscription) -> Option<&'static str> {
-    let is_revoked =
-        later.secret_salt == new.secret_salt && later.old_secret_until_ms < new.old_secret_until_ms;
-    if later.secret_version <= new.secret_version && !is_revoked {
+    if later.secret_version == new.secret_version
+        && later.old_secret_until_ms < new.old_secret_until_ms
+    {
+        new.old_secret_until_ms = later.old_secret_until_ms;
+        return Some("its previous secret ends earlier");
+    }
+    if later.secret_version <= new.secret_version {
         return None;
     }
     new.old_secret_salt = later.old_secret_salt;
@@ -161,10 +167,25 @@ mod tests {
         rival.own_goes_on = true;
         assert!(rival.change(&revoked).is_none());
 
-        let mut moved = subscription(EDITS[3]);
-        let (change, _) = rival.change(&moved).unwrap();
-        moved.paused = true;
-        assert_eq!(change, Change::PutSubscription(Box::new(moved)));
+        let moved = subscription(EDITS[3]);
+        let paused = StoredSubscription {
+            paused: true,
+            ..moved.clone()
+        };
+        rival.kept = moved.clone();
+        for it in [rival, difference(&subscription(|_| {}), true)] {
+            let (change, _) = it.change(&moved).unwrap();
+            assert_eq!(change, Change::PutSubscription(Box::new(paused.clone())));
+        }
+
+        let rotated_apart = StoredSubscription {
+            secret_salt: 7,
+            ..revoked.clone()
+        };
+        let (change, _) = difference(&rotated_apart, true)
+            .change(&subscription(|_| {}))
+            .unwrap();
+        assert_eq!(change, Change::PutSubscription(Box::new(revoked)));
     }
 
     #[test]
