@@ -151,7 +151,8 @@ test("a ward's day", async (t) => {
       const { code } = papers[paper];
       assert.ok(code.startsWith(url));
       const outsider = await cluster.browse(code, { ...PHONE, locale, ignoreHTTPSErrors: true });
-      assert.equal(await outsider.innerText("[role=alert] h2"), verdict);
+      const alerts = await outsider.locator("[role=alert] h2").allInnerTexts();
+      assert.deepEqual(alerts, ["Bản mẫu", verdict]);
       await inspect(outsider, `day-verify-${paper}`);
     }
   });
