@@ -11,6 +11,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -159,13 +160,21 @@ class Cluster {
   }
 
   /**
+   * Signals a node. After SIGKILL, waits until all its threads have exited.
    * @param {string} node
    * @param {NodeJS.Signals} signal
    * @returns {Promise<void>}
    */
   async signal(node, signal) {
     const state = JSON.parse(await readFile(join(this.dir, "cluster.json"), "utf8"));
-    process.kill(state.nodes[node].pid, signal);
+    const { pid } = state.nodes[node];
+    process.kill(pid, signal);
+    if (signal !== "SIGKILL") return;
+    for (const end = Date.now() + 30_000; Date.now() < end; await sleep(10)) {
+      const status = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
+      if (!status || /^State:\sZ[^]*^Threads:\s1$/m.test(status)) return;
+    }
+    assert.fail(`${node} still runs 30 s after SIGKILL`);
   }
 
   /**
