@@ -148,13 +148,13 @@ impl<V: EventLog> Subscriber<'_, V> {
         records.try_fold(false, |found, it| Ok(found || is_listed(it, sequence)?))
     }
 
-    /// Whether a step annuls a granted death. Unless another granted event counts, the person then
-    /// leaves the copy: a feed of deaths does not follow the living. A customer stays listed.
+    /// Whether a step annuls a granted death or a merge. Unless another granted event counts, the
+    /// person then leaves the copy, which held them by mistake. A customer stays listed.
     fn may_release(&self, step: &Step) -> bool {
-        self.customers.is_none()
-            && self.kinds.contains(&EventKind::DeathRecorded)
+        let annuls_death = self.kinds.contains(&EventKind::DeathRecorded)
             && step.before.iter().any(|it| it.death.is_some())
-            && step.after.death.is_none()
+            && step.after.death.is_none();
+        self.customers.is_none() && (annuls_death || step.event.kind == EventKind::RecordsParted)
     }
 
     fn shows_death(&self) -> bool {

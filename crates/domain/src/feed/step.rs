@@ -6,6 +6,7 @@ use super::Read;
 use crate::apply::link;
 use crate::directory::SharedField;
 use crate::internal::{DoubtCause, read};
+use crate::persons::reading::recorded_doubts;
 use crate::{
     CalendarDate, CommandName, DeathDate, DeathKind, Event, EventKind, FIELDS, FieldValue, Link,
     LinkEnding, MemoryView, PersonId, PersonVersion, RelationshipKind, RelationshipRole,
@@ -205,8 +206,8 @@ impl Step {
             }
         }
         let has_guardian = fields.contains(&SharedField::LegalRepresentative);
-        if (&before.data, &before.death, &before.findings)
-            == (&after.data, &after.death, &after.findings)
+        if (&before.data, &before.death) == (&after.data, &after.death)
+            && recorded_doubts(before) == recorded_doubts(after)
             && (!has_guardian || before.links == after.links)
         {
             return Ok(false);

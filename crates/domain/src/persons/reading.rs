@@ -210,7 +210,8 @@ fn covers(stay: &TemporaryStay, day: CalendarDate) -> bool {
     !stay.is_over(day) && stay.from().is_none_or(|from| from <= day)
 }
 
-fn recorded_doubts(record: &PersonVersion) -> Vec<Doubt> {
+/// Returns the doubts that follow from the version alone.
+pub(crate) fn recorded_doubts(record: &PersonVersion) -> Vec<Doubt> {
     let mut doubts = Vec::new();
     for finding in &record.findings {
         let (cause, only) = match finding.code {
@@ -278,7 +279,7 @@ fn resolve_relatives(
         let Some(record) = record else { continue };
         let links = || links().filter(|it| it.person == record.person);
         // Below level 4, a corrected name is stored only in the relative's own record.
-        if is_newest && named.pin.is_some() && links().any(Link::holds) {
+        if is_newest && named.pin.is_some() && follows_name(field, links()) {
             named.name = record.data.name.clone();
         }
         if view.is_withdrawn(&record)? {
@@ -294,4 +295,18 @@ fn resolve_relatives(
         });
     }
     Ok(relatives)
+}
+
+/// Whether a field shows the present name of a person with whom the record has these links. A link
+/// of another kind does not count: apply leaves the field alone then, so the feed has no event.
+fn follows_name<'a>(field: PersonField, mut links: impl Iterator<Item = &'a Link> + Clone) -> bool {
+    use RelationshipRole::{AdoptiveParent, Guardian, Parent, Spouse};
+    let was_guardian = links.clone().any(|it| it.tie == Guardian);
+    let fits = |tie| match field {
+        PersonField::Spouse => tie == Spouse,
+        // A form may name any relative as the representative.
+        PersonField::LegalRepresentative => tie == Guardian || !was_guardian,
+        _ => matches!(tie, Parent | AdoptiveParent),
+    };
+    links.any(|it| it.holds() && fits(it.tie))
 }

@@ -354,6 +354,15 @@ fn failures(
     failures
 }
 
+/// Returns the rules of a seed in `make lives`. Every third history has amendments.
+fn any_rules(seed: u64) -> Rules {
+    match (mixed_rules(seed), seed % 3) {
+        (rules, 0 | 1) => rules,
+        (Rules::Latest, _) => Rules::Amended,
+        _ => Rules::UpgradedAndAmended,
+    }
+}
+
 #[expect(
     clippy::disallowed_methods,
     reason = "`make lives` sets the length of the run"
@@ -373,13 +382,7 @@ fn mixed_rules(seed: u64) -> Rules {
 #[test]
 fn random_histories_break_no_law() {
     let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 200));
-    let failures = failures(first..first + count, |seed| {
-        match (mixed_rules(seed), seed % 3) {
-            (rules, 0 | 1) => rules,
-            (Rules::Latest, _) => Rules::Amended,
-            _ => Rules::UpgradedAndAmended,
-        }
-    });
+    let failures = failures(first..first + count, any_rules);
     let wanted = setting("LIVES_LAW", String::new());
     let mut summary = String::new();
     for (law, histories) in &failures {
@@ -420,6 +423,16 @@ fn rare_amendments_break_no_law() {
         2660, 3215, 3641, 3860, 4157, 4976,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
+    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
+}
+
+#[test]
+fn rare_feeds_break_no_law() {
+    let seeds = [
+        822, 1505, 1634, 1997, 3175, 3281, 3747, 4086, 4806, 4845, 5401, 5605, 5654, 5882, 8642,
+        8656, 8922, 9336, 9395, 9581, 9962,
+    ];
+    let verdicts = seeds.map(|seed| (seed, History::random(any_rules(seed), seed).verdict.broken));
     assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
 }
 
