@@ -172,7 +172,8 @@ impl Scenario<'_> {
             let what = format!("{what}: {}", stands(nation));
             observer.violated(Invariant::DivergedNodesStop, what);
         }
-        if self.voters.iter().filter(|it| it.is_up()).count() >= self.majority.len() {
+        let serves = |it: &&Arc<Node>| it.is_up() && !lacks_acknowledged_entry(it, &leader);
+        if self.voters.iter().filter(serves).count() >= self.majority.len() {
             self.write().await?;
         }
         Ok(())
@@ -181,4 +182,12 @@ impl Scenario<'_> {
     async fn write(&mut self) -> Result<(), String> {
         clients::writes(self.nation, self.rng.random(), self.known, self.within).await
     }
+}
+
+/// Whether a node has lost an entry that it acknowledged to this leader. The gRPC server, which is
+/// not simulated, stops such a node at the next heartbeat.
+fn lacks_acknowledged_entry(node: &Node, leader: &Node) -> bool {
+    let status = leader.status();
+    let matched = status.and_then(|it| it.members.get(&node.member.node)?.matched);
+    node.machine.log(|log| matched > log.last())
 }
