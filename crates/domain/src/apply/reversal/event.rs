@@ -1,5 +1,6 @@
 //! Reads an event back from the versions that its command made.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Amends, Stop, naming};
@@ -76,6 +77,8 @@ pub(super) struct HouseholdPast {
     pub(super) made: Option<HouseholdVersion>,
     /// The versions from later events that still count, newest first, each with its event.
     pub(super) later: Vec<(HouseholdVersion, PersonVersion)>,
+    /// The heads' later appointments. One that repeats the list makes no version of the household.
+    appointments: Vec<PersonVersion>,
 }
 
 impl HouseholdPast {
@@ -88,11 +91,14 @@ impl HouseholdPast {
             before: None,
             made: None,
             later: Vec::new(),
+            appointments: Vec::new(),
         };
+        let mut heads = BTreeSet::new();
         for number in (1..=work.household(id)?.version.get()).rev() {
             let Some(version) = work.view.household_at(id, VersionNumber(number))? else {
                 break;
             };
+            heads.extend(version.head());
             let source = work.version_at(version.made_by.0, version.made_by.1)?;
             if past.made.is_some()
                 || source.provenance.position.index < event.provenance.position.index
@@ -107,6 +113,15 @@ impl HouseholdPast {
                 past.later.push((version, source));
             }
         }
+        for head in heads {
+            let versions = history(work.view, head)?;
+            let later = standing(&versions).find(|(it, effect)| {
+                *effect == EventEffect::Head
+                    && it.household() == Some(id)
+                    && it.provenance.position.index > event.provenance.position.index
+            });
+            past.appointments.extend(later.map(|it| it.0.clone()));
+        }
         Ok(past)
     }
 
@@ -116,6 +131,9 @@ impl HouseholdPast {
             .iter()
             .map(|it| &it.1)
             .find(|it| it.provenance.command == CommandName::ChangeHead)
+            .into_iter()
+            .chain(&self.appointments)
+            .max_by_key(|it| it.provenance.position.index)
     }
 }
 

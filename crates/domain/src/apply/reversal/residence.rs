@@ -66,10 +66,10 @@ pub(super) fn revert<V: View>(
         }
         if let Some(id) = party.before.household() {
             let past = HouseholdPast::read(work, id, &party.made)?;
-            blocked_by(
-                past.appointment()
-                    .filter(|_| past.before.iter().any(|it| it.head() == person)),
-            )?;
+            let was_head = past.before.iter().any(|it| it.head() == person);
+            // An appointment has entered a new relation for a member whom the event only confirmed.
+            let has_stayed = party.next.household() == Some(id);
+            blocked_by(past.appointment().filter(|_| was_head || has_stayed))?;
         }
     }
     for party in event.parties.iter_mut().filter(|it| it.is_own) {
