@@ -146,6 +146,9 @@ impl<V: View> Family<'_, V> {
 
     /// Seats a member in the household of the head whom their form names.
     fn join_head(&mut self, at: At, named: &RelatedPerson) -> Result<(), ViewFault> {
+        if let Some(household) = self.missed_household(at, named)? {
+            return self.seat(at, household);
+        }
         let mut candidates = match named.pin {
             Some(_) => Vec::from_iter(self.named(named)?),
             None => self.heads_by_number(at)?,
@@ -203,6 +206,50 @@ impl<V: View> Family<'_, V> {
             self.flag(at, FindingCode::RelativeContradicted, HEAD);
         }
         Ok(())
+    }
+
+    /// Returns the household that a form would have joined but for a move that is being taken back,
+    /// if its head has moved out since.
+    fn missed_household(
+        &mut self,
+        at: At,
+        named: &RelatedPerson,
+    ) -> Result<Option<HouseholdId>, ViewFault> {
+        let reverted = self.change.amends.as_ref().filter(|it| {
+            at < self.given && it.date.is_none() && it.event.provenance.command.is_of_residence()
+        });
+        let Some(since) = reverted.map(|it| it.event.provenance.position.index) else {
+            return Ok(None);
+        };
+        let data = Arc::clone(&self.after(at).data);
+        let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
+        let heads = match (named.pin, term) {
+            (Some(pin), _) => Vec::from_iter(self.holder(pin)?),
+            (None, Some(term)) => self.work.by_term(&term, NAMED_BY_MAX)?,
+            (None, None) => Vec::new(),
+        };
+        for person in heads {
+            let versions = history(self.work.view, person)?;
+            let left = versions.windows(2).find(|it| {
+                it[0].provenance.position.index > since
+                    && it[0].official_residence().is_some()
+                    && it[1].has_residence_from_form()
+                    && Term::of_heads(&it[1].data) == term
+            });
+            let Some(id) = left.and_then(|it| it[1].household()) else {
+                continue;
+            };
+            let (head, now) = (self.stage(person)?, self.work.household(id)?);
+            if now.former_head == Some(person)
+                && self.describes(named, head)?
+                && self.is_same_commune(place, &now.place)
+                && streets_agree(place, &now.place)
+                && self.has_room(id)?
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
     }
 
     /// Of several heads with one name and number, puts the one first whom the form has matched
