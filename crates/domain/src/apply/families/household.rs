@@ -429,7 +429,7 @@ impl<V: View> Family<'_, V> {
             .clone()
         {
             let at = self.stage(member.person)?;
-            // A parting leaves those whose forms name an earlier head where they are.
+            // A parting leaves those whose forms name an earlier head, or whom the merge did not bring.
             let named = self
                 .after(at)
                 .data
@@ -439,7 +439,7 @@ impl<V: View> Family<'_, V> {
             if self.work.has(Feature::DerivedFamily)
                 && self.change.records[0].event == EventKind::RecordsParted
                 && self.after(head).household() == Some(household)
-                && self.referred(named, [0, 1])?.is_none()
+                && (self.referred(named, [0, 1])?.is_none() || self.was_seated_before_merge(at)?)
             {
                 continue;
             }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::derive::show;
 use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
+use crate::apply::work::history;
 use crate::persons::entered::Listed;
 use crate::values::address::streets_agree;
 use crate::{
@@ -228,12 +229,33 @@ impl<V: View> Family<'_, V> {
                 && !member.is_closed()
                 && self.referred(named, [0, 1])? == Some(1)
                 && self.head_of(at)? == Some(self.after(0).person)
+                && !self.was_seated_before_merge(at)?
             {
                 self.release_listed(at, 0)?;
                 self.unseat(at)?;
             }
         }
         Ok(())
+    }
+
+    /// Whether a member had the same household and named the same head before the parted merge.
+    pub(super) fn was_seated_before_merge(&self, at: At) -> Result<bool, ViewFault> {
+        let index = |it: &PersonVersion| it.provenance.position.index;
+        let parted = history(self.work.view, self.after(1).person)?;
+        let merged = parted
+            .iter()
+            .take_while(|it| it.is_closed())
+            .last()
+            .map(index);
+        let versions = history(self.work.view, self.after(at).person)?;
+        let Some(then) = versions.iter().find(|it| Some(index(it)) < merged) else {
+            return Ok(false);
+        };
+        let seat = |it: &PersonVersion| {
+            let named = it.data.household.as_ref().and_then(Household::head);
+            (it.household(), named.cloned())
+        };
+        Ok(seat(&super::opened(self.work, then)?) == seat(self.after(at)))
     }
 
     /// Enters a corrected household. A form cannot undo the appointment of a head.
