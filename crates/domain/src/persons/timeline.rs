@@ -60,10 +60,12 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
                     || skipped.contains(&it.event)
                     || timeline.last().is_some_and(|last| last.value != old)
             });
+            let redates = pair[1].revision.amends.is_some_and(|it| it.date.is_some());
             match standing {
                 _ if new.value == old || is_done => {}
                 Standing::Reverted => skipped.push(pair[1].version),
-                Standing::Since(None) => timeline.correct(old, new),
+                // A new date says nothing against the same value before the event.
+                Standing::Since(None) => timeline.correct((!redates).then_some(old), new),
                 Standing::Since(Some(_)) => timeline.insert(new, keeps_later),
             }
         }
@@ -79,9 +81,9 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
     }
 
     /// Replaces the last value, and the wrong one wherever else it held.
-    fn correct(&mut self, wrong: T, right: Span<'a, T>) {
+    fn correct(&mut self, wrong: Option<T>, right: Span<'a, T>) {
         for (age, span) in self.0.iter_mut().rev().enumerate() {
-            if age == 0 || span.value == wrong {
+            if age == 0 || Some(span.value) == wrong {
                 (span.value, span.source) = (right.value, right.source);
             }
         }
