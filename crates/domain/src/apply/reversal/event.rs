@@ -172,12 +172,14 @@ impl Event {
             (vec![subject], vec![person], Vec::new(), 0);
         while let Some(party) = parties.get(at) {
             at += 1;
-            if !party.is_own {
-                continue;
-            }
-            let mut others = Vec::from_iter(party.made.links.iter().map(|it| it.person));
+            // A void may have left a relative free for a link with somebody else.
+            let links = party.made.links.iter().filter(|it| {
+                party.is_own || effect == EventEffect::Void && it.recorded == party.made.version
+            });
+            let mut others = Vec::from_iter(links.map(|it| it.person));
             for id in [&party.before, &party.made]
                 .into_iter()
+                .filter(|_| party.is_own)
                 .filter_map(PersonVersion::household)
             {
                 if !households.contains(&id) {

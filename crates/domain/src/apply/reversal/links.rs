@@ -12,7 +12,7 @@ use crate::internal::EventEffect;
 use crate::law::Rule;
 use crate::persons::entered::DERIVED_FIELDS;
 use crate::{
-    CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus,
+    CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus, PersonId,
     PersonVersion, Rejection, RelationshipKind, RelationshipRole as Role, RevertRule,
     VersionNumber, View,
 };
@@ -161,30 +161,14 @@ pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
                 && old.data.permanent_residence != new.data.permanent_residence
         }))?;
     }
+    drop_consequent(work, &mut event);
     // Annulling a remarriage may have dropped the marriage from forms that it had ended.
-    let open = Vec::from_iter(
-        event
-            .parties
-            .iter()
-            .filter(|it| !it.next.is_closed())
-            .map(|it| it.next.person),
-    );
+    let open = open_records(&event);
     for party in event
         .parties
         .iter_mut()
         .filter(|it| open.contains(&it.next.person))
     {
-        // Only the ruling had left room for the links from forms that came with it.
-        for new in party
-            .next
-            .links
-            .iter_mut()
-            .filter(|it| open.contains(&it.person))
-        {
-            if new.recorded == party.made.version && new.is_standing() {
-                new.ended = Some(struck_out(work, party.next.version));
-            }
-        }
         for (now, before) in party.next.links.iter_mut().zip(&party.before.links) {
             let was_dropped = now
                 .ended
@@ -201,6 +185,24 @@ pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
     Ok(event.into_change(link::made(pair.bond), None))
 }
 
+fn open_records(event: &Event) -> Vec<PersonId> {
+    let open = event.parties.iter().filter(|it| !it.next.is_closed());
+    open.map(|it| it.next.person).collect()
+}
+
+/// Ends the links from forms that came with a ruling or a void. Only that had left room for them.
+pub(super) fn drop_consequent<V: View>(work: &Work<'_, V>, event: &mut Event) {
+    let open = open_records(event);
+    for party in event.parties.iter_mut().filter(|it| !it.next.is_closed()) {
+        for new in &mut party.next.links {
+            if new.recorded == party.made.version && new.is_standing() && open.contains(&new.person)
+            {
+                new.ended = Some(struck_out(work, party.next.version));
+            }
+        }
+    }
+}
+
 /// Returns an event after the version `since` that has taken the place of a link.
 pub(super) fn rival<'a, V: View>(
     work: &Work<'_, V>,
@@ -211,13 +213,11 @@ pub(super) fn rival<'a, V: View>(
     if link.is_ruled() {
         return Ok(None);
     }
-    for later in party
-        .next
-        .links
-        .iter()
-        .rev()
-        .filter(|it| it.recorded > since && !it.is_void() && !it.tie.is_of_records())
-    {
+    for (place, later) in party.next.links.iter().enumerate().rev() {
+        let entered = reopened(party, place, link).unwrap_or(later.recorded);
+        if entered <= since || later.is_void() || later.tie.is_of_records() {
+            continue;
+        }
         let is_rival = match link.tie {
             _ if later.person == link.person => true,
             _ if later.tie != link.tie => false,
@@ -228,7 +228,7 @@ pub(super) fn rival<'a, V: View>(
             tie => matches!(tie, Role::Spouse | Role::AdoptiveParent | Role::Guardian),
         };
         if is_rival {
-            return Ok(party.version(later.recorded));
+            return Ok(party.version(entered));
         }
     }
     Ok(party.later(|old, new| match link.tie {
@@ -241,6 +241,14 @@ pub(super) fn rival<'a, V: View>(
         }
         _ => false,
     }))
+}
+
+/// Returns the version that restored the link at `place`, if it was over when `successor` was made.
+fn reopened(party: &Party, place: usize, successor: &Link) -> Option<VersionNumber> {
+    let is_over = |it: &PersonVersion| it.links.get(place).is_some_and(|it| !it.is_standing());
+    party.version(successor.recorded).filter(|it| is_over(it))?;
+    let restored = party.stored.iter().take_while(|it| !is_over(it)).last()?;
+    Some(restored.version)
 }
 
 pub(super) fn redate<V: View>(

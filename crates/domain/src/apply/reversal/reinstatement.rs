@@ -70,6 +70,7 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
     party.next.revision.releases_pin = false;
     residence::reseat(work, party, &mut event.households)?;
     residence::restore_forms(work, &mut event)?;
+    links::drop_consequent(work, &mut event);
     (0..event.subject().next.links.len()).try_for_each(|at| relink(work, &mut event, at))?;
     let mut change = event.into_change(EventKind::PersonCorrected, None);
     change.then([Mutation::BindForm { form, person }]);

@@ -103,16 +103,26 @@ pub(super) fn restore_forms<V: View>(work: &Work<'_, V>, event: &mut Event) -> R
             && made.residence == now.residence
             && (&before.data.household, &before.data.permanent_residence)
                 == (&now.data.household, &now.data.permanent_residence)
-            && now
-                .household()
-                .map_or(Ok(None), |it| work.household(it).map(|it| it.head()))?
-                != Some(now.person)
+            && !stays_head(work, party)?
         {
             event.households.leave(work, now)?;
             reseat(work, party, &mut event.households)?;
         }
     }
     Ok(())
+}
+
+/// Whether a person heads a household, other than an unchanged one that the event gave them in
+/// place of their seat.
+fn stays_head<V: View>(work: &Work<'_, V>, party: &Party) -> Result<bool, Stop> {
+    let Some(id) = party.next.household() else {
+        return Ok(false);
+    };
+    if work.household(id)?.head() != Some(party.next.person) {
+        return Ok(false);
+    }
+    let past = HouseholdPast::read(work, id, &party.made)?;
+    Ok(party.before.residence.is_none() || past.before.is_some() || !past.later.is_empty())
 }
 
 /// Gives a person the residence and the place in a household that they had before the event.
