@@ -27,6 +27,15 @@ pub(super) fn divorced_since(dead: &PersonVersion) -> bool {
 /// Whether somebody has taken the place of whom a death had parted from a person: a spouse, although that marriage may be over by now; a guardian who still is
 /// one. `parted` is the link that the death has ended.
 pub(super) fn is_taken(person: &PersonVersion, parted: &Link) -> bool {
+    is_taken_by(person, parted, Link::holds)
+}
+
+/// Like [`is_taken`], where a guardian counts if the link `lasts`.
+pub(super) fn is_taken_by(
+    person: &PersonVersion,
+    parted: &Link,
+    lasts: impl Fn(&Link) -> bool,
+) -> bool {
     let Some(ended) = &parted.ended else {
         return false;
     };
@@ -40,7 +49,7 @@ pub(super) fn is_taken(person: &PersonVersion, parted: &Link) -> bool {
             && later
             && match link.tie {
                 RelationshipRole::Spouse => !link.is_void(),
-                RelationshipRole::Guardian => link.holds(),
+                RelationshipRole::Guardian => lasts(link),
                 _ => false,
             }
     })
@@ -67,6 +76,12 @@ pub(super) fn by_death(
         date,
         recorded: person.version,
     })
+}
+
+/// Whether a link holds, or held until the person's own death.
+pub(super) fn lasts(person: &PersonVersion, link: &Link) -> bool {
+    let mut ended = link.ended.iter();
+    ended.all(|it| it.how == LinkEnding::Death && Some(it.date) == died(person))
 }
 
 /// When somebody died, who has.

@@ -12,12 +12,13 @@ use crate::apply::kin;
 use crate::apply::reciprocal_links::{differs, half_of};
 use crate::apply::work::history;
 use crate::indexes::Term;
-use crate::internal::Feature;
+use crate::internal::{Feature, Standing};
 use crate::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::persons::entered::{Entered, Listed, Words};
 use crate::{
-    CalendarDate, Command, DeathDate, EventKind, Link, LinkEnd, LinkEnding, PersonData, PersonId,
-    PersonVersion, Place, Rejection, RelatedPerson, RelationshipRole as Role, View, ViewFault,
+    CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
+    PersonData, PersonId, PersonName, PersonVersion, Place, Rejection, RelatedPerson,
+    RelationshipRole as Role, View, ViewFault,
 };
 
 /// How often one record is derived at most. A repeat follows only a change to a marriage.
@@ -398,9 +399,9 @@ impl<V: View> Family<'_, V> {
         let versions = history(self.work.view, self.after(at).person)?;
         // While the relative was voided, the record showed its form's words.
         let shown = versions.iter().filter(|it| {
-            it.provenance.command != crate::CommandName::VoidRecord
+            it.provenance.command != CommandName::VoidRecord
                 || other > 0
-                || !self.change.reverts(crate::CommandName::VoidRecord)
+                || !self.change.reverts(CommandName::VoidRecord)
         });
         for named in shown.filter_map(|it| field(&it.data)) {
             if self.refers(named, other)? {
@@ -419,12 +420,35 @@ impl<V: View> Family<'_, V> {
                 }
                 .clone();
                 return Ok(RelatedPerson {
-                    name,
+                    name: self.missed_name(at, other)?.unwrap_or(name),
                     ..named.clone()
                 });
             }
         }
         self.present(field(&self.after(at).data), other)
+    }
+
+    /// Returns the name that a relative took between the end of their link, which is taken back,
+    /// and the record of the person's death.
+    fn missed_name(&self, at: At, other: At) -> Result<Option<PersonName>, ViewFault> {
+        let is_reopened = at.max(other) < 2
+            && [CommandName::EndMarriage, CommandName::EndGuardianship]
+                .into_iter()
+                .any(|it| self.change.reverts(it));
+        let amends = self.change.amends.as_ref().filter(|_| is_reopened);
+        let Some((amends, death)) = amends.zip(self.after(at).death_recorded) else {
+            return Ok(None);
+        };
+        let index = |it: &PersonVersion| it.provenance.position.index;
+        let apart =
+            index(&amends.event)..index(&self.work.version_at(self.after(at).person, death)?);
+        let versions = history(self.work.view, self.after(other).person)?;
+        let renamed = versions.windows(2).find(|it| {
+            it[0].data.name != it[1].data.name
+                && apart.contains(&index(&it[0]))
+                && Standing::of(&it[0], &versions) != Standing::Reverted
+        });
+        Ok(renamed.map(|it| it[0].data.name.clone()))
     }
 
     /// Whether forms may add a link between the two.

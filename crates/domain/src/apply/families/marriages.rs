@@ -5,13 +5,13 @@ use std::sync::Arc;
 use super::derive::show;
 use super::members::RELATION;
 use super::{At, Family};
-use crate::apply::death_links::died;
+use crate::apply::death_links::{died, lasts};
 use crate::apply::link_eligibility::is_under;
 use crate::apply::reciprocal_links::{at_once, overlaps};
 use crate::law::Rule;
 use crate::persons::entered::LaterSpouse;
 use crate::{
-    CalendarDate, DeathDate, FindingCode, Link, LinkEnding, MaritalStatus, PersonData,
+    CalendarDate, CommandName, DeathDate, FindingCode, Link, LinkEnding, MaritalStatus, PersonData,
     RelatedPerson, RelationshipRole as Role, Sex, VersionNumber, View, ViewFault,
 };
 
@@ -50,7 +50,7 @@ impl<V: View> Family<'_, V> {
             let is_replaced = endings == [Some(LinkEnding::Remarriage); 2]
                 || married_again && !endings.contains(&None);
             drop(later);
-            if !is_supported && !is_replaced {
+            if !is_supported && !is_replaced || self.has_lost_room(at, link, end) {
                 end = Some(self.unsupported());
             }
             if self.set_end(at, link, end) {
@@ -82,9 +82,9 @@ impl<V: View> Family<'_, V> {
             let is_possible = claim > Claim::Denies
                 && self.after(at).data.sex != self.after(other).data.sex
                 && self.has_room_for_link(at, Role::Spouse, other)
-                && self.is_free(at, claim, &link);
+                && self.is_free(at, other, claim, &link)?;
             if is_possible
-                && self.is_free(other, self.claim(other, at)?, &link)
+                && self.is_free(other, at, self.claim(other, at)?, &link)?
                 && self.forms_agree(at, other, false)?
             {
                 self.add_link(at, other, link);
@@ -102,16 +102,71 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
+    /// Whether a marriage from forms came with the death that is amended, and with its new `end`
+    /// overlaps one that was entered before it.
+    fn has_lost_room(
+        &self,
+        at: At,
+        (place, other): (usize, At),
+        end: Option<(LinkEnding, DeathDate)>,
+    ) -> bool {
+        let link = &self.after(at).links[place];
+        let came_with_death = self.change.amends.iter().any(|it| {
+            it.event.provenance.command == CommandName::RecordDeath
+                && (it.event.person, it.event.version) == (self.after(at).person, link.recorded)
+        });
+        if !came_with_death {
+            return false;
+        }
+        let recorded = link.recorded;
+        let amended = Link {
+            ended: end.map(|(how, date)| crate::LinkEnd {
+                how,
+                date,
+                recorded,
+            }),
+            ..link.clone()
+        };
+        [(at, other), (other, at)].into_iter().any(|(own, to)| {
+            let is_half = |it: &Link| is_valid(it) && it.person == self.after(to).person;
+            let mut earlier = self.after(own).links.iter().take_while(|it| !is_half(it));
+            earlier.any(|it| at_once(it, &amended))
+        })
+    }
+
+    /// Whether the marriage that is taken back and both forms were entered before `rival`. Without
+    /// the mistake, the forms would have been linked by then.
+    fn forms_precede(&self, at: At, other: At, rival: &Link) -> Result<bool, ViewFault> {
+        let applies = self.change.reverts(CommandName::RegisterMarriage)
+            && at.min(other) < 2
+            && !rival.from_forms;
+        let Some(amends) = self.change.amends.as_ref().filter(|_| applies) else {
+            return Ok(false);
+        };
+        let index = |at: At, number| {
+            let version = self.work.view.version_at(self.after(at).person, number);
+            version.map(|it| it.map_or(u64::MAX, |it| it.provenance.position.index))
+        };
+        let stated =
+            index(at, self.marriage_stated(at))?.max(index(other, self.marriage_stated(other))?);
+        Ok(stated.max(amends.event.provenance.position.index) < index(at, rival.recorded)?)
+    }
+
     /// Whether a person's other marriages leave room for one from forms. Without a PIN, the form
     /// may have meant any other spouse who was alive when it was entered.
-    fn is_free(&self, at: At, claim: Claim, new: &Link) -> bool {
+    fn is_free(&self, at: At, other: At, claim: Claim, new: &Link) -> Result<bool, ViewFault> {
         let is_rival = |it: &Link| {
             let was_over =
                 |end: &crate::LinkEnd| end.how == LinkEnding::Death && end.recorded == it.recorded;
             let counts = is_valid(it) || it.tie == Role::Spouse && it.from_forms && it.is_ruled();
             at_once(it, new) || counts && claim < Claim::ByPin && !it.ended.iter().any(was_over)
         };
-        !self.after(at).links.iter().any(is_rival)
+        for rival in self.after(at).links.iter().filter(|it| is_rival(it)) {
+            if !self.forms_precede(at, other, rival)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     fn claim(&self, at: At, other: At) -> Result<Claim, ViewFault> {
@@ -253,8 +308,7 @@ impl<V: View> Family<'_, V> {
     /// Whether a link holds, or held until the person's own death.
     pub(super) fn lasts(&self, at: At, (place, _): (usize, At)) -> bool {
         let person = self.after(at);
-        let mut ended = person.links[place].ended.iter();
-        ended.all(|it| it.how == LinkEnding::Death && Some(it.date) == died(person))
+        lasts(person, &person.links[place])
     }
 
     fn marriage_stated(&self, at: At) -> VersionNumber {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::derive::show;
 use super::members::RELATION;
 use super::{At, Family};
-use crate::apply::death_links::{died, is_taken};
+use crate::apply::death_links::{died, is_taken_by, lasts};
 use crate::apply::plausibility::is_parent_age;
 use crate::{
     FindingCode, Link, LinkEnding, PersonData, RelatedPerson, RelationshipRole as Role, Sex, View,
@@ -173,9 +173,12 @@ impl<V: View> Family<'_, V> {
         for (place, other) in self.links(at, |it| it.tie == Role::Guardian && it.is_standing())? {
             let ward = self.after(at);
             let link = &ward.links[place];
-            let replaced = link.ended.as_ref().filter(|_| is_taken(ward, link));
+            // The ward's own death does not undo the takeover.
+            let is_taken = !lasts(ward, link) && is_taken_by(ward, link, |it| lasts(ward, it));
+            let is_alive = died(self.after(other)).is_none();
+            let replaced = link.ended.as_ref().filter(|_| is_taken && is_alive);
             let replaced = replaced.map(|end| (LinkEnding::Termination, end.date));
-            let end = self.end_by_death(at, (place, other)).or(replaced);
+            let end = replaced.or(self.end_by_death(at, (place, other)));
             self.set_end(at, (place, other), end);
         }
         Ok(())
