@@ -420,7 +420,8 @@ fn rare_histories_break_no_law() {
 fn rare_amendments_break_no_law() {
     let seeds = [
         23, 295, 367, 470, 710, 776, 812, 836, 995, 1097, 1130, 1247, 1373, 1481, 2366, 2501, 2540,
-        2660, 3215, 3641, 3860, 4157, 4976,
+        2660, 3215, 3641, 3860, 3980, 4157, 4976, 5123, 5531, 5732, 5846, 6173, 6326, 7922, 8396,
+        8405, 8537, 8990, 9593, 9617,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
     assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");

@@ -6,8 +6,8 @@ use banyan_domain::{
     RelatedPerson, Relation, Sex, TaskKind,
 };
 
+use super::Verdict;
 use super::town::{Town, is_dead, kin, links};
-use super::{History, Rules, Verdict};
 
 pub(super) fn check(town: &Town, verdict: &mut Verdict) {
     for person in town.open() {
@@ -249,11 +249,4 @@ fn check_member(town: &Town, household: &HouseholdVersion, member: &Member, verd
             relation != Relation::Spouse,
         );
     }
-}
-
-#[test]
-fn rare_amendments_of_links_break_no_law() {
-    let seeds = [3980, 5531, 5732, 5846, 6173, 8405, 8537, 8990, 9593];
-    let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
-    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
 }

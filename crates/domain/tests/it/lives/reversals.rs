@@ -210,14 +210,3 @@ impl History {
         }
     }
 }
-
-#[test]
-fn rare_reversals_in_households_break_no_law() {
-    let verdicts = [5123, 6326, 7922, 8396, 9617].map(|seed| {
-        (
-            seed,
-            History::random(super::Rules::Amended, seed).verdict.broken,
-        )
-    });
-    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
-}
