@@ -25,8 +25,8 @@ use tonic::{Status, Streaming};
 use crate::Member;
 use crate::TokioRuntime;
 use crate::log::{LogDisk, waiter};
-use crate::network::admission::TAKEN_OUT;
 use crate::network::connections::{Connections, Purpose};
+use crate::network::final_refusal::FinalRefusal;
 use crate::network::messages::{ballot_to_wire, log_id_to_wire};
 use crate::network::{FRAME_BYTES_MAX, PeerTls, fence::Fence};
 use crate::recovery::vote_of;
@@ -50,9 +50,9 @@ pub enum RefillError {
 
 impl From<Status> for RefillError {
     fn from(status: Status) -> Self {
-        match status.message() {
-            TAKEN_OUT => Self::TakenOut,
-            message => Self::Failed(message.to_owned()),
+        match FinalRefusal::of(&status) {
+            Some(FinalRefusal::Removed) => Self::TakenOut,
+            _ => Self::Failed(status.message().to_owned()),
         }
     }
 }

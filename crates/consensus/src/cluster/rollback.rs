@@ -22,11 +22,9 @@ use tonic::Status;
 
 use crate::{
     consensus::Consensus,
+    network::final_refusal::FinalRefusal,
     types::{TypeConfig, position},
 };
-
-pub(crate) const ROLLED_BACK: &str = "the receiver has lost log entries that it had acknowledged";
-const DIVERGED: &str = "the receiver has applied entries that contradict the leader's log";
 
 /// Why a node must stop permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,8 +36,8 @@ pub(crate) enum Loss {
 impl Loss {
     /// What a `DATA_LOSS` refusal reports.
     pub(crate) fn of_refusal(refusal: &Status) -> Self {
-        match refusal.message() {
-            DIVERGED => Self::Diverged,
+        match FinalRefusal::of(refusal) {
+            Some(FinalRefusal::Diverged) => Self::Diverged,
             _ => Self::RolledBack,
         }
     }
@@ -98,8 +96,8 @@ impl Rollbacks {
     pub(crate) fn admit(&self) -> Result<(), Status> {
         match *self.own.borrow() {
             None => Ok(()),
-            Some(Loss::RolledBack) => Err(Status::data_loss(ROLLED_BACK)),
-            Some(Loss::Diverged) => Err(Status::data_loss(DIVERGED)),
+            Some(Loss::RolledBack) => Err(FinalRefusal::RolledBack.into()),
+            Some(Loss::Diverged) => Err(FinalRefusal::Diverged.into()),
         }
     }
 

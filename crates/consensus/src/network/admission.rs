@@ -10,13 +10,12 @@ use banyan_wire::identity::{PermittedRole, Subject};
 use tonic::{Request, Status};
 
 use crate::{
-    network::{fence::Fence, links::Links, tls::identity_of_certificate},
+    network::{
+        fence::Fence, final_refusal::FinalRefusal, links::Links, tls::identity_of_certificate,
+    },
     state::Retired,
     types::{Membership, Vote},
 };
-
-/// What a node hears that was taken out of the membership.
-pub(crate) const TAKEN_OUT: &str = "the sender was permanently removed from the cluster";
 
 /// How many calls of peers were refused since the start. One of them is an alarm: a certificate is misused, or a topology is
 /// out of date.
@@ -105,7 +104,7 @@ impl Admission {
                 if let Some(fence) = &self.fence {
                     let voter = standing == PermittedRole::Voter && !self.retired.contains(node);
                     let checked = fence.check(request.metadata(), voter);
-                    checked.map_err(|reason| self.refuse(reason))?;
+                    checked.map_err(|status| self.counted(status))?;
                 }
                 Ok(Peer {
                     node: node.get(),
@@ -186,15 +185,19 @@ impl Admission {
 
     fn check_retired(&self, peer: Peer) -> Result<(), Status> {
         if self.retired.contains(NodeId(peer.node)) {
-            return Err(self.refuse(TAKEN_OUT));
+            return Err(self.counted(FinalRefusal::Removed.into()));
         }
         Ok(())
     }
 
     fn refuse(&self, reason: &'static str) -> Status {
+        self.counted(Status::permission_denied(reason))
+    }
+
+    fn counted(&self, refusal: Status) -> Status {
         self.refusals.add();
-        tracing::warn!(reason, "peer request refused");
-        Status::permission_denied(reason)
+        tracing::warn!(reason = refusal.message(), "peer request refused");
+        refusal
     }
 }
 
@@ -328,7 +331,7 @@ mod tests {
             let peer = peer(node, PermittedRole::Voter);
             admission.admit_reader(peer, &known).unwrap_err()
         };
-        assert_eq!(refused(9).message(), TAKEN_OUT);
-        assert_ne!(refused(5).message(), TAKEN_OUT);
+        assert_eq!(FinalRefusal::of(&refused(9)), Some(FinalRefusal::Removed));
+        assert_eq!(FinalRefusal::of(&refused(5)), None);
     }
 }

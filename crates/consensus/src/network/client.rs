@@ -34,11 +34,12 @@ use tonic::{Code, Status, transport::Channel};
 use crate::{
     cluster::disk_space::Disks,
     cluster::member::Member,
-    cluster::rollback::{Loss, ROLLED_BACK, Rollbacks},
+    cluster::rollback::{Loss, Rollbacks},
     log::LogFloor,
     network::{
         connections::{self, Client, Connections, Purpose},
         donations::NEAR_WITHIN,
+        final_refusal::FinalRefusal,
         links::Links,
         messages,
         outgoing::Outgoing,
@@ -427,7 +428,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
             let loss = lost.then_some(Loss::RolledBack);
             self.network.rollbacks().set_member(self.target, loss);
             if lost {
-                return Err(unreachable(ROLLED_BACK));
+                return Err(unreachable(FinalRefusal::RolledBack.message()));
             }
         }
         Ok(response)
@@ -480,7 +481,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<TypeConfig<R>> for PeerClient<R> {
             Ok(Err(AppendError::Conflict { log_id, .. }))
                 if Some(log_id.index) <= *acknowledged =>
             {
-                Err(unreachable(ROLLED_BACK))
+                Err(unreachable(FinalRefusal::RolledBack.message()))
             }
             Ok(Ok(Some(matched))) => {
                 *acknowledged = Some(matched.index).max(*acknowledged);

@@ -9,9 +9,9 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use banyan_storage::{Fault, Stores, TEST_TIMELINE};
-use tonic::metadata::MetadataMap;
+use tonic::{Status, metadata::MetadataMap};
 
-use super::admission::TAKEN_OUT;
+use super::final_refusal::FinalRefusal;
 
 const PRODUCT: &str = "banyan-timeline/";
 const FENCED: &str =
@@ -52,16 +52,17 @@ impl Fence {
 
     /// Admits requests of this node's timeline. When a voter has a newer one, an empty node adopts
     /// it and any other node stops. Only a node with a registry tells an older one to stop.
-    pub(crate) fn check(&self, request: &MetadataMap, voter: bool) -> Result<(), &'static str> {
+    pub(crate) fn check(&self, request: &MetadataMap, voter: bool) -> Result<(), Status> {
+        let denied = Status::permission_denied;
         let theirs = timeline_of(request).unwrap_or(0);
         let mut state = self.state();
         match theirs.cmp(&state.timeline) {
             Ordering::Equal => {}
             // The restore that it waits for may never happen.
-            Ordering::Less if self.stores.state.applied().is_none() => return Err(EMPTY),
-            Ordering::Less => return Err(TAKEN_OUT),
-            Ordering::Greater if state.timeline == TEST_TIMELINE => return Err(TEST_COPY),
-            Ordering::Greater if !voter => return Err(FENCED),
+            Ordering::Less if self.stores.state.applied().is_none() => return Err(denied(EMPTY)),
+            Ordering::Less => return Err(FinalRefusal::Removed.into()),
+            Ordering::Greater if state.timeline == TEST_TIMELINE => return Err(denied(TEST_COPY)),
+            Ordering::Greater if !voter => return Err(denied(FENCED)),
             Ordering::Greater => {
                 let has_data = self.stores.log.read_vote().is_some();
                 if has_data {
@@ -69,10 +70,10 @@ impl Fence {
                 }
                 if has_data || state.joined {
                     self.stores.fault().set(Fault::new("log", FENCED));
-                    return Err(FENCED);
+                    return Err(denied(FENCED));
                 }
                 let stored = self.stores.timeline().write(&theirs);
-                stored.map_err(|_| "the receiver cannot store the cluster's timeline")?;
+                stored.map_err(|_| denied("the receiver cannot store the cluster's timeline"))?;
                 state.timeline = theirs;
             }
         }

@@ -14,6 +14,7 @@
 //! * `probes`: whether a cluster is alive, for a caller on any timeline.
 //! * `shares`: what one node may take of another's connections and memory.
 //! * `span`: which answers to an append openraft may be given.
+//! * `final_refusal`: the refusals that stop a node.
 //! * `taken_out`: what a node learns late of its place in the cluster.
 //! * `tls`: version 1.3 only, the peers' own authority, on both sides; the client side also compares the node id in the certificate
 //!   with the node that it meant to reach.
@@ -28,6 +29,7 @@ mod compression;
 pub(crate) mod connections;
 mod donations;
 pub(crate) mod fence;
+pub(crate) mod final_refusal;
 pub(crate) mod forwards;
 pub(crate) mod incoming;
 pub(crate) mod link_probes;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use tokio::sync::watch;
-use tonic::{Code, Status};
+use tonic::Status;
 
-use super::admission::TAKEN_OUT;
+use super::final_refusal::FinalRefusal;
 
 /// Whether a voter has said so to this node. Clones are one.
 ///
@@ -23,7 +23,7 @@ impl Default for TakenOut {
 impl TakenOut {
     /// Takes note of a refusal. `votes`: whether it comes from a voter, who alone is believed.
     pub(super) fn hear(&self, refusal: &Status, votes: bool) {
-        if votes && refusal.code() == Code::PermissionDenied && refusal.message() == TAKEN_OUT {
+        if votes && FinalRefusal::of(refusal) == Some(FinalRefusal::Removed) {
             self.0.send_replace(true);
         }
     }
@@ -47,11 +47,11 @@ mod tests {
     fn only_a_voters_own_words_count() {
         let taken_out = TakenOut::default();
         let said = || taken_out.clone().said().now_or_never().is_some();
-        taken_out.hear(&Status::permission_denied(TAKEN_OUT), false);
-        taken_out.hear(&Status::unavailable(TAKEN_OUT), true);
+        taken_out.hear(&FinalRefusal::Removed.into(), false);
+        taken_out.hear(&Status::unavailable(FinalRefusal::Removed.message()), true);
         taken_out.hear(&Status::permission_denied("another reason"), true);
         assert!(!said());
-        taken_out.hear(&Status::permission_denied(TAKEN_OUT), true);
+        taken_out.hear(&FinalRefusal::Removed.into(), true);
         assert!(said() && !said());
     }
 }
