@@ -312,7 +312,8 @@ impl Site<'_> {
                 "it runs, but not on {}",
                 self.survey.settings.config(self.node).data_dir()
             ));
-        } else if host.has_fatal_error && !is_changed {
+        } else if host.has_fatal_error && !host.is_unconfirmed {
+            // Its disk may have lost a write. Only a failure after our own change is retried.
             return Err("it stopped with a fatal error; read its log before you start it".into());
         } else {
             step.actions

@@ -171,6 +171,26 @@ fn only_a_node_that_is_affected_restarts() {
 }
 
 #[test]
+fn a_change_does_not_start_a_node_that_stopped_with_a_fatal_error() {
+    let mut world = World::new();
+    let host = world.host("n2");
+    (host.is_running, host.has_fatal_error) = (false, true);
+    for change in [
+        "",
+        "[[nodes]]\nid = 5\nname = 'n5'\nsite = 'nghe-an'\nrole = 'learner'",
+        "[deploy.nodes.n2]\nlog.level = 'warn'",
+    ] {
+        world.ask_for(&format!("{IMAGES}{change}"));
+        world.hosts.insert("n5".into(), Ok(bare()));
+        let step = &world.plan().nodes[1];
+        assert!(step.actions.is_empty(), "{change}");
+        assert!(step.problems.concat().contains("fatal error"), "{change}");
+    }
+    world.host("n2").is_unconfirmed = true;
+    assert!(world.plan().nodes[1].actions.contains(&Action::Start));
+}
+
+#[test]
 fn a_new_member_restarts_only_voters_of_the_previous_release() {
     let mut world = World::new();
     world.ask_for(&format!(
