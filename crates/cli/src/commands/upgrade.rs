@@ -229,8 +229,6 @@ impl Progress {
             None if level >= latest => {
                 "This is the latest level that the leader supports.".to_owned()
             }
-            // Only level 2 migrates records.
-            None if ready && level >= 2 => format!("Ready to finalize level {latest}."),
             None if ready => {
                 format!("Ready to finalize level {latest}: {records} records to migrate.")
             }
