@@ -221,6 +221,22 @@ fn a_parent_gets_a_childs_documents_unless_barred_or_they_show_another_home() {
     let status = |who: &str| api.post(who, "/documents/issue", &request).0;
     assert_eq!(status(&mother), 200);
     assert_ne!(status(&father), 200);
+
+    // A child who lives with the father has the mother's home as native place.
+    let named = json!({"mother": {"name": name("An"), "pin": her}, "father": {"name": name("Ba"), "pin": him}, "native_place": home});
+    let girl = api.person(with(data("Ha", &day(-900), "female", &vinh()), named));
+    let (place, members) = (
+        with(vinh(), json!({"detail": "2 Khác"})),
+        json!([{"pin": girl, "relation": "child"}]),
+    );
+    let household =
+        json!({"pin": him, "place": place, "date": day(-5), "consented": true, "members": members});
+    api.accepts(CENTRE, "register_household", household);
+    for kind in ["birth-extract", "pin-notice", "residence"] {
+        let request = json!({"kind": kind, "pin": girl});
+        let response = api.post(&father, "/documents/issue", &request).1;
+        assert!(response.to_string().contains("other_household"), "{kind}");
+    }
 }
 
 #[test]

@@ -74,22 +74,22 @@ pub(super) fn withheld(
                 && (place.ward.is_none() || units.is_same_commune(place, home))
         })
     };
-    let reveals = match kind.subject {
+    let shows_home = kind.facts().any(|(name, _)| match name {
+        "birth_place" => is_other(&data.birth_place),
+        "birth_registration_place" => is_other(&data.birth_registration_place),
+        "native_place" => is_other(&data.native_place),
+        "death_place" => child.death.iter().any(|it| is_other(&it.place)),
+        _ => false,
+    });
+    let lives_apart = match kind.subject {
         Subject::Marriage | Subject::MaritalStatus | Subject::Intake => {
             return Ok(Some(Refusal::NOT_FOR_PARENTS));
         }
-        Subject::Birth => [
-            &data.birth_place,
-            &data.native_place,
-            &data.birth_registration_place,
-        ]
-        .into_iter()
-        .any(is_other),
-        Subject::Death => child.death.iter().any(|it| is_other(&it.place)),
+        Subject::Birth | Subject::Death => false,
         Subject::Residence => !other.is_empty() || household(child).is_some() && !is_together,
         Subject::Pin | Subject::CardApplication => !other.is_empty(),
     };
-    Ok(reveals.then_some(Refusal::OTHER_HOUSEHOLD))
+    Ok((shows_home || lives_apart).then_some(Refusal::OTHER_HOUSEHOLD))
 }
 
 pub(crate) async fn list_children(
