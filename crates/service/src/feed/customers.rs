@@ -118,7 +118,7 @@ fn parse((at, row): (usize, &v1::Customer)) -> Result<Identity, ErrorDetail> {
     let (name, mut born) = (row.name.as_ref(), row.birth_date.as_ref());
     // The HTTP API passes on a date that it cannot read as an empty one.
     if born.take_if(|it| **it == v1::Date::default()).is_some() {
-        let rule = "must be a date that exists, as YYYY-MM-DD, YYYY-MM or YYYY";
+        let rule = "must be a date that exists, as YYYY-MM-DD or YYYY";
         faults.0.push(Fault::new("birth_date", rule));
     }
     let identity = Identity::parse((&row.pin, ""), name, born, &mut faults);
