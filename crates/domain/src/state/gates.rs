@@ -147,6 +147,8 @@ features! {
     BirthWithPin: RELEASE_0_4, Enabled;
     /// Nobody joins a household before the day on which an office founded it.
     JoinsAfterFounding: RELEASE_0_4, Enabled;
+    /// A move request lapses if the stay that spared a confirmation changes its commune.
+    ExemptionByCommune: RELEASE_0_4, Enabled;
 }
 
 impl Feature {

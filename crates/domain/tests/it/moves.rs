@@ -200,8 +200,10 @@ fn a_request_lapses_when_the_ground_of_an_exemption_goes() {
     let absence = format!(
         "DeclareAbsence; case: MOVING; place: {NEW_HOME}; from: 2026-11-22; until: 2026-12-22"
     );
+    let elsewhere = absence.replace(NEW_HOME, "01/001/00001");
     for (ground, undone) in [
         (&*absence, "EndAbsence"),
+        (&*absence, &*elsewhere),
         ("EndResidence", "RegisterHousehold; place: 40"),
     ] {
         let mut town = Town::new();

@@ -8,8 +8,8 @@ use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::internal::{Feature, Tables};
 use crate::moves::{Move, MoveList, MoveState, MoveView as _, Mover, MoverState, Stamp};
 use crate::{
-    CalendarDate, Command, Locality, Mutation, PersonId, PersonVersion, Task, TaskKind, Timestamp,
-    UnitsOn, View, VoidRule,
+    CalendarDate, Command, Locality, Mutation, PersonId, PersonVersion, Place, Task, TaskKind,
+    Timestamp, View, VoidRule,
 };
 
 /// The days that an old ward has to answer before its province gets a task.
@@ -51,7 +51,7 @@ impl<V: View> Register<V> for Moves {
         let (mut open, mut causes) = (Vec::new(), Vec::new());
         for (before, after) in changed {
             if let Some(request) = work.view.open_move(after.person)?
-                && let Some(state) = overtaken(work.units, &request, before, after)
+                && let Some(state) = overtaken(work, &request, before, after)
             {
                 causes.push((after.person, state));
                 if !open.contains(&request) {
@@ -142,8 +142,8 @@ impl<V: View> Register<V> for Moves {
     }
 }
 
-fn overtaken(
-    units: UnitsOn<'_>,
+fn overtaken<V: View>(
+    work: &Work<'_, V>,
     request: &Move,
     before: &PersonVersion,
     after: &PersonVersion,
@@ -155,22 +155,29 @@ fn overtaken(
     if after.death.is_some() {
         return Some(MoverState::Gone);
     }
+    let units = work.units;
     let (old, new) = (home(units, before), home(units, after));
     let has_left = old != new && !units.is_same_commune(&old.place(), &new.place());
     let is_homeless = |it: &PersonVersion| it.data.permanent_residence.is_empty();
     // A declared absence or a temporary residence stands in for a confirmation until it is removed.
-    let is_released = |it: &PersonVersion| {
+    let [had, has] = [before, after].map(|it| {
         let stays = it
             .data
             .temporary_absence
             .iter()
             .chain(&it.data.temporary_residence);
-        let mut provinces = stays.map(|stay| units.province_of(stay.place()));
-        provinces.any(|it| it == units.province_of(&request.place))
+        let is_near = |it: &&Place| units.province_of(it) == units.province_of(&request.place);
+        Vec::from_iter(stays.map(|it| it.place()).filter(is_near))
+    });
+    let is_replaced_by = |old: &Place, new: &Place| {
+        !work.has(Feature::ExemptionByCommune)
+            || old == new
+            || units.is_same_commune(new, old)
+            || units.is_same_commune(new, &request.place)
     };
+    let is_lost = |old: &&Place| !has.iter().any(|new| is_replaced_by(old, new));
     let is_exempt = |it: &Mover| it.person == after.person && it.state == MoverState::Exempt;
-    let is_recalled =
-        request.movers.iter().any(is_exempt) && is_released(before) && !is_released(after);
+    let is_recalled = request.movers.iter().any(is_exempt) && had.iter().any(is_lost);
     (has_left || is_recalled || is_homeless(before) != is_homeless(after))
         .then_some(MoverState::Moved)
 }
