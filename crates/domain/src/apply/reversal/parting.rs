@@ -343,6 +343,39 @@ fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Comma
                 }
             }
         },
-        EventEffect::Fields | EventEffect::Head | EventEffect::Void => None,
+        EventEffect::Head => Some(appointment(work, party, pin, date)?),
+        EventEffect::Fields | EventEffect::Void => None,
     })
+}
+
+/// Returns the command that makes a person the head, with the relations that the event entered.
+fn appointment<V: View>(
+    work: &Work<'_, V>,
+    head: &Party,
+    pin: Pin,
+    date: crate::CalendarDate,
+) -> Result<Command, Stop> {
+    let id = head.made.household().ok_or(RevertRule::NoEvent)?;
+    let past = HouseholdPast::read(work, id, &head.made)?;
+    let household = past.made.or(past.before).ok_or(RevertRule::NoEvent)?;
+    let mut members = Vec::new();
+    for member in household
+        .living()
+        .filter(|it| it.person != head.made.person)
+    {
+        members.push(NewMember {
+            pin: work
+                .record(member.person)?
+                .pin
+                .ok_or(Rejection::PersonNotFound)?,
+            to_head: member.entered().clone(),
+        });
+    }
+    Ok(Command::RegisterHousehold(Box::new(RegisterHousehold {
+        pin,
+        place: None,
+        members,
+        date,
+        consented: true,
+    })))
 }
