@@ -69,14 +69,26 @@ fn naming(rule: RevertRule, event: &PersonVersion) -> Stop {
 
 /// Refuses the reversal if there is a later event that depends on it.
 fn blocked_by(later: Option<&PersonVersion>) -> Result<(), Stop> {
-    later.map_or(Ok(()), |it| Err(naming(RevertRule::HasDependent, it)))
+    later.map_or(Ok(()), |it| {
+        let is_final = it.revision.amends.is_some()
+            || matches!(
+                it.provenance.command.metadata().reversal,
+                Reversal::Never(_)
+            );
+        let rule = if is_final {
+            RevertRule::HasFinalDependent
+        } else {
+            RevertRule::HasDependent
+        };
+        Err(naming(rule, it))
+    })
 }
 
 pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Decided {
     let mut decided = separate(take_step(work, command))?;
     // The later event may be in a history that the actor cannot read.
     if let Err(Rejection::RevertRefused {
-        rule: RevertRule::HasDependent,
+        rule: RevertRule::HasDependent | RevertRule::HasFinalDependent,
         entry,
     }) = &mut decided
         && let Some(EntryRef::Event { person, .. }) = *entry

@@ -117,6 +117,8 @@ coded! {
         NotRequested = 12 "nobody has asked to take back this event",
         /// Addresses may rely on the reform.
         InForce = 13 "the reform is in force: enter another reform that changes the units back",
+        /// A later reversal or another final entry depends on it.
+        HasFinalDependent = 14 "a later entry depends on it and is final, so enter the right facts as a new event",
     }
 }
 

@@ -104,6 +104,17 @@ fn a_refusal_names_the_event_that_depends_on_the_mistake() {
 }
 
 #[test]
+fn a_refusal_never_advises_taking_back_a_reversal() {
+    story(
+        "EndMarriage; pin: $wife; with: $man; on: 2026-02-01
+        RegisterMarriage; pin: $wife; with: $other; on: 2026-06-01
+        EndMarriage; pin: $wife; with: $other; how: ANNULMENT
+        RevertEvent; pin: $man; event: EndMarriage; document: COURT_DECISION 1
+        RevertEvent; pin: $other; event: EndMarriage; document: COURT_DECISION 2 => new event: RevertEvent",
+    );
+}
+
+#[test]
 fn annulling_a_move_returns_only_that_person() {
     let registry = story(
         "RegisterHousehold; pin: $man; members: $wife SPOUSE, $other CO_TENANT; place: 40/412/16669
@@ -197,6 +208,28 @@ fn a_parting_gives_events_to_their_pin_or_to_an_officer() {
     );
     assert!(record(&registry, 1).death.is_some() && has_task(&registry, TaskKind::EventsToAssign));
     enter(&mut registry, "CorrectPerson; pin: $man");
+    assert!(!has_task(&registry, TaskKind::EventsToAssign));
+}
+
+#[test]
+fn a_parting_hands_over_a_change_of_head() {
+    let registry = story(
+        "RegisterPerson; pin: $twin; $form
+        ReportDuplicate; pin: $man; with: $twin
+        MergeRecords; pin: $man; with: $twin; as: centre named merger
+        JoinHousehold; pin: $twin; with: $other; relation: CO_TENANT; on: 2026-09-01
+        ChangeHead; pin: $twin; members: $other CO_TENANT; on: 2026-10-01
+        PartRecords; pin: $man; with: $twin; $second",
+    );
+    let head_of = |person| {
+        let id = record(&registry, person)
+            .residence
+            .unwrap()
+            .household()
+            .unwrap();
+        registry.view.household(id).unwrap().unwrap().head()
+    };
+    assert_eq!([2, 3].map(head_of), [1, 4].map(|it| Some(PersonId(it))));
     assert!(!has_task(&registry, TaskKind::EventsToAssign));
 }
 

@@ -359,7 +359,7 @@ codes! {
         => "Find the item with `banyan outbox list` on the node that queued it, and retry or withdraw it.";
     RevertRefused 375 "BNY-0375" "REVERT_REFUSED" Rejection FailedPrecondition 409
         "the entry cannot be taken back or given that date"
-        => "Check the history; if the error names a later entry, take that one back first.";
+        => "Check the history. If the error names a later entry, take that back first, unless the error says that it is final.";
     RowNeedsDecision 380 "BNY-0380" "ROW_NEEDS_DECISION" Rejection FailedPrecondition 409
         "a row of a list differs from a record, or may be a registered person"
         => "Give the person's PIN, correct the record with --update, or confirm with --distinct.";

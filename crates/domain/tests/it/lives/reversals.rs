@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::internal::{Census, Past};
 use banyan_domain::statistics::{Cell, Scope};
-use banyan_domain::{CalendarDate, CommandName, FeatureLevel, Reversal, Timestamp};
+use banyan_domain::{
+    CalendarDate, CommandName, EntryRef, FeatureLevel, Rejection, Reversal, RevertRule, Timestamp,
+};
 
 use super::History;
 use super::entries::facts;
@@ -81,6 +83,50 @@ fn all_facts(registry: &Registry, day: CalendarDate) -> BTreeSet<String> {
 }
 
 impl History {
+    /// A refusal that says to take back another entry first must name one that can be taken back.
+    pub(super) fn check_advice(&mut self, rejection: &Rejection, block: &str) {
+        let Rejection::RevertRefused {
+            rule: RevertRule::HasDependent,
+            entry:
+                Some(EntryRef::Event {
+                    person,
+                    version,
+                    command,
+                    ..
+                }),
+        } = *rejection
+        else {
+            return;
+        };
+        // These are voided or parted.
+        if version.get() == 1 || command == CommandName::MergeRecords {
+            return;
+        }
+        let today = Given(&fields(block)).get("today").unwrap().to_owned();
+        let undo = format!(
+            "command: RequestRevert; pin: record {person}; event: {}; today: {today}",
+            version.get()
+        );
+        let mut registry = self.registry.clone();
+        let (time, envelope) = registry.next(&Given(&fields(&undo)));
+        let result = registry.decide(time, &envelope).outcome.result;
+        let is_impossible = matches!(
+            result,
+            Err(Rejection::RevertRefused {
+                rule: RevertRule::NotFound
+                    | RevertRule::AlreadyReverted
+                    | RevertRule::NotReversible
+                    | RevertRule::NoEvent,
+                ..
+            })
+        );
+        self.verdict.subject(format!("{rejection}, but {result:?}"));
+        self.verdict.law(
+            &format!("a blocking {command} can be taken back"),
+            !is_impossible,
+        );
+    }
+
     /// Enters a late reversal, or a mistake and its amendment. Returns false for any other step.
     pub(super) fn enter_amended(&mut self, step: &Step) -> bool {
         let block = step.blocks.last().unwrap();
