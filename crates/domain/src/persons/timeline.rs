@@ -51,6 +51,8 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
         );
         // The events that changed the value, and were taken back.
         let mut skipped = Vec::new();
+        // Those of them whose reversal is still to come.
+        let mut open = Vec::new();
         for pair in versions.windows(2) {
             let standing = Standing::of(pair[1], amendments.iter().copied());
             let (old, new) = (current(pair[0]), span(standing.date(), pair[1]));
@@ -61,21 +63,35 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
                     || timeline.last().is_some_and(|last| last.value != old)
             });
             let redates = pair[1].revision.amends.is_some_and(|it| it.date.is_some());
+            let never_held = !keeps_later
+                && !open.is_empty()
+                && timeline.last().is_some_and(|last| last.value != old);
             match standing {
                 _ if new.value == old || is_done => {}
-                Standing::Reverted => skipped.push(pair[1].version),
+                Standing::Reverted => {
+                    skipped.push(pair[1].version);
+                    open.push(pair[1].version);
+                }
+                // A correction of a skipped value says nothing about the one before it.
+                Standing::Since(None) if never_held => {}
                 // A new date says nothing against the same value before the event.
                 Standing::Since(None) => timeline.correct((!redates).then_some(old), new),
                 Standing::Since(Some(_)) => timeline.insert(new, keeps_later),
             }
-        }
-        // A reversal may derive another value than the one that held before the event.
-        if let Some((last, newest)) = timeline.0.last_mut().zip(versions.last())
-            && !keeps_later
-            && !amendments.is_empty()
-            && last.value != current(newest)
-        {
-            *last = span(last.from, newest);
+            let reverted = pair[1].revision.amends.filter(|it| it.date.is_none());
+            let was_open = !open.is_empty();
+            open.retain(|event| reverted.is_none_or(|it| it.event != *event));
+            let is_newest = versions
+                .last()
+                .is_some_and(|it| it.version == pair[1].version);
+            // A reversal may derive another value than the one that held before the event.
+            if let Some(last) = timeline.0.last_mut()
+                && !keeps_later
+                && (was_open && open.is_empty() || is_newest && !amendments.is_empty())
+                && last.value != current(pair[1])
+            {
+                *last = span(last.from, pair[1]);
+            }
         }
         timeline
     }
