@@ -249,7 +249,9 @@ impl History {
         } else {
             let (time, envelope) = self.registry.next(&Given(&fields));
             let outcome = self.registry.decide(time, &envelope).outcome;
-            outcome.result?;
+            outcome
+                .result
+                .inspect_err(|it| self.check_advice(it, block))?;
             self.applied
                 .push((outcome.position.index, block.to_owned()));
             Some(envelope.command)
@@ -428,13 +430,15 @@ fn rare_amendments_break_no_law() {
 }
 
 #[test]
-fn rare_feeds_break_no_law() {
+fn rare_seeds_of_the_long_run_break_no_law() {
     let seeds = [
-        822, 1505, 1634, 1997, 3175, 3281, 3747, 4086, 4806, 4845, 5401, 5605, 5654, 5882, 8642,
-        8656, 8922, 9336, 9395, 9581, 9962,
+        458, 9896, 10172, 10222, 11105, 11107, 11969, 12596, 12821, 822, 1505, 1634, 1997, 3175,
+        3281, 3747, 4086, 4806, 4845, 5401, 5605, 5654, 5882, 8642, 8656, 8922, 9336, 9395, 9581,
+        9962,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(any_rules(seed), seed).verdict.broken));
-    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
+    let broken = Vec::from_iter(verdicts.iter().filter(|it| !it.1.is_empty()));
+    assert!(broken.is_empty(), "{broken:?}");
 }
 
 #[test]

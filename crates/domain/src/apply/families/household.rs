@@ -465,6 +465,13 @@ impl<V: View> Family<'_, V> {
             return Ok(());
         };
         if !before.has_residence_from_form() {
+            // A merge could not unite two households while the head had wrongly moved out.
+            if self.change.amends.is_some() && after.has_residence_from_form() {
+                for closed in Vec::from_iter(after.closed_records().map(|it| it.person)) {
+                    let closed = self.stage(closed)?;
+                    self.unite(closed, at)?;
+                }
+            }
             return Ok(());
         }
         let (before, event) = (before.clone(), *event);
@@ -497,8 +504,18 @@ impl<V: View> Family<'_, V> {
         if head.is_some_and(|head| head != seated.person) {
             return Ok(Vec::new());
         }
+        // A form can still claim a household whose appointed head left below level 4.
+        let stored = self.work.view.household(id)?;
+        let mut seats = stored.iter().flat_map(|it| &it.members);
+        if self.work.has(Feature::DerivedFamily)
+            && head.is_none()
+            && seats.any(|it| it.person == seated.person && it.to_head != RelationToHead::HEAD)
+        {
+            return Ok(Vec::new());
+        }
         if self.work.has(Feature::DerivedFamily)
             && let Some(last) = self.change.households.of(self.work, id)?.last_head()
+            && last != seated.person
             && self.stage(last)? >= self.given.min(2)
             && self.resolve(last)? != at
         {

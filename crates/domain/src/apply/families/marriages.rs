@@ -279,6 +279,7 @@ impl<V: View> Family<'_, V> {
                 .iter()
                 .map(|it| it.1)
                 .filter(|it| !this.holds() && !it.from_forms)
+                .filter(|it| this.from_forms || it.since >= this.since)
                 .map(|it| it.since),
         );
         let death = self.end_by_death(at, link);

@@ -490,10 +490,15 @@ impl<V: View> Family<'_, V> {
                 .before
                 .iter()
                 .any(|it| it.data.household != stated);
-            if !is_restored
-                && !self.after(at).is_gone()
-                && (!names_head || self.has_other_relation(at)?)
+            if is_restored || self.after(at).is_gone() {
+                // The form stays as it is.
+            } else if let Some(stated) = stated.as_ref().filter(|_| names_head && head != Some(at))
+                && let Some((_, member)) = self.member(at)?
+                && *member.entered() == RelationToHead::member()
             {
+                // A member who returned during the appointment has a form that still applies.
+                (member.to_head, member.entered) = (RelationToHead::stated(stated), None);
+            } else if !names_head || self.has_other_relation(at)? {
                 self.restate(at)?;
             }
             self.introduce(at)?;

@@ -52,7 +52,8 @@ impl<V: View> Family<'_, V> {
                 let is_on_side = is_known || theirs.sex == sex && !known.contains(&Some(parent));
                 let is_described = named.map_or(Ok(true), |it| self.describes(it, parent))?;
                 let (fits, field) = if named.is_some_and(|it| it.pin.is_some()) {
-                    (is_on_side && is_described && (is_known || years > 0), field)
+                    let is_older = years > 0 || is_known || self.was_displaced(at, parent);
+                    (is_on_side && is_described && is_older, field)
                 } else if is_on_side && is_described {
                     (is_parent_age(sex, years), RELATION)
                 } else {
@@ -92,6 +93,21 @@ impl<V: View> Family<'_, V> {
             }
         }
         Ok(())
+    }
+
+    /// Whether the event that is being taken back ended the link to this parent.
+    fn was_displaced(&self, at: At, parent: At) -> bool {
+        let reverted = self.change.amends.iter().filter(|it| it.date.is_none());
+        let mut own = reverted.filter(|it| it.event.person == self.after(at).person);
+        own.any(|it| {
+            it.event.links.iter().any(|link| {
+                (link.tie, link.person) == (Role::Parent, self.after(parent).person)
+                    && link
+                        .ended
+                        .iter()
+                        .any(|end| end.recorded == it.event.version)
+            })
+        })
     }
 
     /// Returns the linked father and mother. A parent stays in the field that names them.

@@ -50,8 +50,20 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
         check_later(party, item)?;
         check_users(work, party, item)?;
         party.restore(item);
+        if matches!(item, Item::Field(Field::PermanentResidence)) {
+            forget_later_lists(party);
+        }
     }
     finish(work, event, None)
+}
+
+/// Withdraws the relations to heads whom a form matched only at its wrong address. The derivation
+/// reads the form again.
+fn forget_later_lists(party: &mut Party) {
+    let (known, entered) = (party.made.listed(), party.next.entered_mut());
+    let count = entered.listed.len();
+    entered.listed.retain(|it| known.contains(it));
+    entered.is_list_read &= entered.listed.len() == count;
 }
 
 pub(super) fn redate<V: View>(
@@ -124,6 +136,11 @@ fn check_users<V: View>(work: &Work<'_, V>, party: &Party, item: Item) -> Result
         link.is_some_and(|it| it.tie == RelationshipRole::Spouse && !it.is_void())
     };
     blocked_by(party.later(|old, new| {
+        let has_moved = old.official_residence() != new.official_residence();
+        let is_new_home = |it| {
+            work.units
+                .is_same_commune(it, &new.data.permanent_residence)
+        };
         match (field, new.provenance.command) {
             (Field::Name | Field::BirthDate | Field::Sex, MergeRecords) => true,
             (Field::BirthDate, RecordDeath) => party
@@ -139,8 +156,16 @@ fn check_users<V: View>(work: &Work<'_, V>, party: &Party, item: Item) -> Result
                 new.residence.and_then(|it| it.ending())
                     == Some(crate::ResidenceEnding::NationalityLost)
             }
-            (Field::PermanentResidence | Field::Household, _) => {
-                old.official_residence() != new.official_residence()
+            (Field::PermanentResidence | Field::Household, _) => has_moved,
+            // The move would have ended the stay that returns.
+            (Field::TemporaryResidence, _) => {
+                let mut stay = party.before.data.temporary_residence.iter();
+                has_moved && stay.any(|it| is_new_home(it.place()))
+            }
+            (Field::TemporaryAbsence, _) => {
+                has_moved
+                    && party.before.data.temporary_absence.is_some()
+                    && !is_new_home(&old.data.permanent_residence)
             }
             _ => false,
         }

@@ -145,7 +145,17 @@ pub(crate) fn reversal(before: &Town, block: &str) -> Option<String> {
     // Annulling a link that the record already stated is a ruling, and does more than reverse.
     let annul = |command: &str, tie| {
         let other = holder("with")?;
-        let is_new = links(person, tie).all(|it| it.person != other.person);
+        // A PIN that no record has may be mistyped, so a form then states its spouse by name.
+        let is_stated = [(person, other), (other, person)]
+            .iter()
+            .any(|(one, other)| {
+                one.data.spouse.iter().any(|it| {
+                    it.pin.is_some_and(|pin| before.holder(pin).is_none())
+                        && before.names.contains(&(other.person, it.name.full()))
+                })
+            });
+        let is_new =
+            links(person, tie).all(|it| it.person != other.person) && !(tie == Spouse && is_stated);
         let is_plain = !before.is_queried(person.person) && !before.is_queried(other.person);
         (is_new && is_plain).then(|| format!("{command}; with: {}; how: ANNULMENT", pin(other)))
     };

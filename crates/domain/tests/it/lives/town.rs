@@ -29,6 +29,8 @@ pub(crate) struct Town {
     pub(crate) wards_merged: bool,
     /// The records that have ever named a spouse without a PIN.
     pub(crate) married_unlinked: BTreeSet<PersonId>,
+    /// The present and former names of each record.
+    pub(crate) names: BTreeSet<(PersonId, String)>,
     /// The record to which each PIN was issued.
     pins: BTreeMap<Pin, PersonId>,
 }
@@ -47,6 +49,7 @@ impl Town {
             tasks: view.tasks().clone(),
             wards_merged: changes.any(|it| it.heir_of.len() > 1),
             pins: self.pins.clone(),
+            names: self.names.clone(),
             married_unlinked: self.married_unlinked.clone(),
         };
         for version in view.versions() {
@@ -58,6 +61,8 @@ impl Town {
             if version.data.spouse.iter().any(|it| it.pin.is_none()) {
                 town.married_unlinked.insert(version.person);
             }
+            town.names
+                .insert((version.person, version.data.name.full()));
             town.pins
                 .extend(version.pin.map(|pin| (pin, version.person)));
         }
