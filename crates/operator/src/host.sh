@@ -18,7 +18,7 @@ end_unit() { systemctl stop "$@" 2>/dev/null || true; }
 
 # NODE DATA_DIR. Prints one fact per line, and of secrets only digests.
 inspect() {
-  local program pid file keys dir=$2
+  local program pid file keys ran_us dir=$2
   [ -d /run/systemd/system ] || { echo "this host does not run systemd" >&2; return 1; }
   unlisten "$1"
   echo "clock $(date +%s%3N)"
@@ -30,6 +30,8 @@ inspect() {
     if [[ $(readlink "/proc/$pid/exe") == *' (deleted)' ]]; then echo old_program; fi
   elif [ "$(unit "$1" ExecMainStatus)" = 10 ]; then
     echo fatal
+    ran_us=$(($(unit "$1" ExecMainExitTimestampMonotonic) - $(unit "$1" ExecMainStartTimestampMonotonic)))
+    if ((ran_us < 300000000)); then echo failed_start; fi
   fi
   if systemctl is-enabled --quiet "banyand@$1" 2>/dev/null; then echo enabled; fi
   if [ -e "$state/$1.restart" ]; then echo unconfirmed; fi

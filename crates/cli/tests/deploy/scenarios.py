@@ -360,6 +360,16 @@ def new():
     drill.terminate()
     assert drill.wait() == 5 and pid(2) == before and pid(3) != 0
 
+    step("a voter whose start ended in a fatal error is started again only with another setting")
+    overrides = "/run/systemd/system/banyand@n3.service.d"
+    on(3, f"""mkdir -p {overrides}; printf '[Service]\\nExecStart=\\nExecStart=sh -c "exit 10"\\n' >{overrides}/fatal.conf""")
+    on(3, "systemctl daemon-reload; systemctl restart banyand@n3 || true")
+    until("exit", lambda: pid(3) == 0)
+    on(3, f"rm {overrides}/fatal.conf; systemctl daemon-reload")
+    assert "fatal error" in problems(banyan("deploy plan", 8), "n3")
+    append("topology.toml", '\n[deploy.nodes.n3]\nlog.level = "warn"\n')
+    assert outcomes(banyan("deploy apply")) == {"n3": "done"} and pid(3) != 0
+
     step("a voter without its disk is not started, and the others then are not restarted")
     on(3, "systemctl stop banyand@n3; mv /var/lib/banyan/n3 /var/lib/banyan/unmounted")
     before = pids(1, 2)

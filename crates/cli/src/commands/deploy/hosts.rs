@@ -33,6 +33,8 @@ pub(super) struct Host {
     pub(super) is_old_program: bool,
     /// The node exited with an error that needs an operator.
     pub(super) has_fatal_error: bool,
+    /// That happened within five minutes of its start.
+    pub(super) has_failed_start: bool,
     pub(super) is_enabled: bool,
     /// An earlier run changed its files, and did not see it healthy afterwards.
     pub(super) is_unconfirmed: bool,
@@ -87,6 +89,7 @@ impl Host {
                 "running" => host.is_running = true,
                 "old_program" => host.is_old_program = true,
                 "fatal" => host.has_fatal_error = true,
+                "failed_start" => host.has_failed_start = true,
                 "enabled" => host.is_enabled = true,
                 "unconfirmed" => host.is_unconfirmed = true,
                 "identity" => {

@@ -312,8 +312,9 @@ impl Site<'_> {
                 "it runs, but not on {}",
                 self.survey.settings.config(self.node).data_dir()
             ));
-        } else if host.has_fatal_error && !host.is_unconfirmed {
-            // Its disk may have lost a write. Only a failure after our own change is retried.
+        } else if host.has_fatal_error && !(host.has_failed_start && step.is_stale) {
+            // Its disk may have lost a write. Only a failed start is retried, with another package
+            // or setting.
             return Err("it stopped with a fatal error; read its log before you start it".into());
         } else {
             step.actions

@@ -186,8 +186,10 @@ fn a_change_does_not_start_a_node_that_stopped_with_a_fatal_error() {
         assert!(step.actions.is_empty(), "{change}");
         assert!(step.problems.concat().contains("fatal error"), "{change}");
     }
-    world.host("n2").is_unconfirmed = true;
+    world.host("n2").has_failed_start = true;
     assert!(world.plan().nodes[1].actions.contains(&Action::Start));
+    world.ask_for(IMAGES);
+    assert!(world.plan().nodes[1].actions.is_empty());
 }
 
 #[test]
