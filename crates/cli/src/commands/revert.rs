@@ -122,7 +122,9 @@ fn dependent(
     let [rule, entry] = &rejected.causes[..] else {
         return None;
     };
-    let is_dependent = rule.reason == Cause::of("revert", &RevertRule::HasDependent).reason;
+    let is_dependent = [RevertRule::HasDependent, RevertRule::HasFinalDependent]
+        .iter()
+        .any(|it| rule.reason == Cause::of("revert", it).reason);
     let person: u64 = entry
         .arguments
         .first()
