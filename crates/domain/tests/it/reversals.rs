@@ -115,6 +115,30 @@ fn a_refusal_never_advises_taking_back_a_reversal() {
 }
 
 #[test]
+fn a_wrong_address_leaves_the_past_of_a_member_who_has_moved_out() {
+    use banyan_domain::{CalendarDate, Timestamp, internal::Past};
+    for leaves in [
+        "RegisterHousehold; pin: $wife; place: 40/412/16669",
+        "EndResidence; pin: $wife; how: SETTLED_ABROAD",
+    ] {
+        let registry = story(&format!(
+            "CorrectPerson; pin: $man; lives-at: 01/001/00004
+            {leaves}; on: 2026-11-22
+            RevertEvent; pin: $man; event: CorrectPerson"
+        ));
+        let past = Past {
+            view: &registry.view,
+            day: CalendarDate::parse("2026-09-01").unwrap(),
+            known_at: Timestamp(i64::MAX),
+        };
+        let then = past.person(PersonId(2)).unwrap().unwrap();
+        let home = &record(&registry, 1).data.permanent_residence;
+        assert_eq!(then.data.permanent_residence, *home, "{leaves}");
+        assert_ne!(record(&registry, 2).data.permanent_residence, *home);
+    }
+}
+
+#[test]
 fn annulling_a_move_returns_only_that_person() {
     let registry = story(
         "RegisterHousehold; pin: $man; members: $wife SPOUSE, $other CO_TENANT; place: 40/412/16669

@@ -236,9 +236,13 @@ impl Event {
             let (now, next) = (&party.opened[0], party.next);
             let differs = (&now.data, &now.entered, &now.links, now.residence)
                 != (&next.data, &next.entered, &next.links, next.residence);
+            // Nothing else would reach a member who followed a correction and has since left.
+            let has_left = self.effect == EventEffect::Fields
+                && party.before.data.permanent_residence != party.made.data.permanent_residence
+                && now.household() != party.made.household();
             if party.is_own {
                 change.also(&party.stored[0], next, kind);
-            } else if (differs || date.is_some()) && !now.is_closed() {
+            } else if (differs || has_left || date.is_some()) && !now.is_closed() {
                 change.also(&party.stored[0], next, EventKind::KinChanged);
             }
         }
