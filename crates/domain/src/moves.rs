@@ -99,7 +99,7 @@ coded! {
         Gone = 4 "GONE",
         /// The record was merged into another, parted or voided.
         RecordChanged = 5 "RECORD_CHANGED",
-        /// The permanent residence changed ward or ended.
+        /// The permanent residence changed ward or ended, or the ground of an exemption went.
         Moved = 6 "MOVED",
     }
 }

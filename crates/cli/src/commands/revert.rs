@@ -77,8 +77,9 @@ impl Revert {
         if let Some(v1::outcome::Result::Rejected(rejected)) = &outcome.result {
             let annuls_death = event == Some(CommandName::RecordDeath) && date.is_none();
             let decides = !(self.request || self.withdraw);
+            let requestable = event.filter(|it| decides && takes_requests(*it));
             return Err(dependent(rejected, &versions, annuls_death)
-                .unwrap_or_else(|| explain(rejected, event.filter(|_| decides))));
+                .unwrap_or_else(|| explain(rejected, requestable)));
         }
         let exit = write::report(global, &write, &key, &outcome)?;
         if self.request && !write.dry_run && !global.json {
@@ -150,6 +151,14 @@ fn dependent(
         next,
         ..Failure::rejected(rejected).with_advice(&advice)
     })
+}
+
+/// Whether an officer can ask another one to take the event back.
+fn takes_requests(event: CommandName) -> bool {
+    matches!(
+        event.metadata().reversal,
+        Reversal::Revert(_) | Reversal::RevertByTwo(_) | Reversal::By(CommandName::VoidRecord)
+    )
 }
 
 fn usual_form(event: Option<CommandName>) -> Form {

@@ -272,7 +272,7 @@ codes! {
         => "Notify the centre; a valid record should not have this many links.";
     HeldByLink 325 "BNY-0325" "HELD_BY_LINK" Rejection FailedPrecondition 409
         "the correction changes a field derived from a registered relationship"
-        => "Register or end the marriage, parentage or guardianship instead.";
+        => "Register or end the marriage, parentage, guardianship or residence instead.";
     PinNotDue 326 "BNY-0326" "PIN_NOT_DUE" Rejection FailedPrecondition 409
         "the person does not need a new PIN"
         => "Check the record: the PIN matches it or has already been replaced.";
@@ -353,7 +353,7 @@ codes! {
         => "Check the person's scans with `banyan attachment list`.";
     MoveRefused 365 "BNY-0365" "MOVE_REFUSED" Rejection FailedPrecondition 409
         "a rule forbids this move request or answer"
-        => "Check the request with `banyan move show`; if it is out of date, refuse or withdraw it.";
+        => "Check the request with `banyan move show`; if it is open but out of date, refuse or withdraw it.";
     OutboxItemHeld 370 "BNY-0370" "OUTBOX_ITEM_HELD" Rejection FailedPrecondition 409
         "the command was queued, and then held for review or withdrawn"
         => "Find the item with `banyan outbox list` on the node that queued it, and retry or withdraw it.";
