@@ -57,9 +57,12 @@ fn a_newer_checkpoint_goes_on_where_an_older_one_broke_off_even_after_a_restart(
         .state
         .begin_install(first.manifest().clone())
         .unwrap();
-    // Every file but the largest table, and that one up to its middle.
+    // Every file but the largest common table, and that one up to its middle. A compaction may
+    // replace a table between the two checkpoints.
+    let second = newer(&donor);
     let largest = tables(first.manifest())
         .into_iter()
+        .filter(|file| second.manifest().files.contains(file))
         .max_by_key(|file| file.size)
         .unwrap();
     for (number, file) in first.manifest().files.iter().enumerate() {
@@ -71,7 +74,6 @@ fn a_newer_checkpoint_goes_on_where_an_older_one_broke_off_even_after_a_restart(
     drop(incoming);
     drop(stores);
 
-    let second = newer(&donor);
     let stores = open(two.path());
     let incoming = stores
         .state
