@@ -89,6 +89,9 @@ impl Rollbacks {
     }
 
     pub(crate) fn set_own(&self, loss: Loss) {
+        if loss == Loss::Diverged && AddedBug::DivergenceIgnored.planted() {
+            return;
+        }
         self.own.send_modify(|own| *own = own.or(Some(loss)));
     }
 
@@ -159,7 +162,6 @@ where
         .chain(&request.leader_commit);
     named.any(|theirs| !in_one_log(position(&committed), position(theirs)))
         && !is_rival(raft, request)
-        && !AddedBug::DivergenceIgnored.planted()
 }
 
 /// Whether this node has heard of a committed entry that its log lacks. Only rolled-back voters
