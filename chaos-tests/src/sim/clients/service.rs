@@ -38,7 +38,10 @@ pub async fn serves(
             ReadLevel::Linearizable,
             ReadLevel::Within(Duration::from_secs(2)),
         ] {
-            while !client.read_at(id.get(), level).await {
+            // A change of members that began under the faults may complete meanwhile.
+            while !client.read_at(id.get(), level).await
+                && !nation.observer().was_taken_out(id.get())
+            {
                 if now() > until {
                     return Err(format!(
                         "node {id} answered no read, {level:?}: {}",
