@@ -227,21 +227,16 @@ impl Core {
         }
     }
 
-    /// Deletes the checkpoints whose own files are damaged, and returns whether there were any.
-    pub(super) fn discard_spoiled(&self) -> bool {
-        let spoiled = Vec::from_iter(self.checkpoints().extract_if(.., |it| it.is_spoiled()));
-        let any = !spoiled.is_empty();
-        if any {
-            crate::repair::note_file_repaired(&self.paths.data, "checkpoints");
-        }
-        remove(spoiled);
-        any
+    /// Whether a checkpoint's own files are damaged. It stays until [`keep`](Self::keep) replaces
+    /// it, because Raft stops if it has purged entries and finds no checkpoint to send.
+    pub(super) fn has_spoiled(&self) -> bool {
+        self.checkpoints().iter().any(Checkpoint::is_spoiled)
     }
 
     pub(super) fn checkpoint_at(&self, index: u64) -> Option<Checkpoint> {
         self.checkpoints()
             .iter()
-            .find(|checkpoint| checkpoint.manifest().index == index)
+            .find(|checkpoint| checkpoint.manifest().index == index && !checkpoint.is_spoiled())
             .cloned()
     }
 
@@ -251,8 +246,10 @@ impl Core {
         let CheckpointManifest {
             index, generation, ..
         } = *checkpoint.manifest();
+        let mut spoiled = Vec::new();
         let surplus = {
             let mut checkpoints = self.checkpoints();
+            spoiled.extend(checkpoints.extract_if(.., |kept| kept.is_spoiled()));
             if !checkpoints
                 .iter()
                 .any(|kept| kept.manifest().index == index)
@@ -271,6 +268,12 @@ impl Core {
                 .extract_if(.., |kept| useless(kept.manifest()) && !kept.is_pinned())
                 .collect()
         };
+        if !spoiled.is_empty() {
+            crate::repair::note_file_repaired(&self.paths.data, "checkpoints");
+        }
+        // The new checkpoint has taken over the directory of one at the same position.
+        spoiled.retain(|old| old.manifest().index != index);
+        remove(spoiled);
         remove(surplus);
     }
 

@@ -134,9 +134,8 @@ impl Incoming {
         }
         let name = blake3::hash(&manifest.encode()).to_hex();
         let mut own = core.checkpoints().clone();
-        if state_damage(&core.fault).is_some() {
-            own.clear();
-        }
+        let is_damaged = state_damage(&core.fault).is_some();
+        own.retain(|checkpoint| !is_damaged && !checkpoint.is_spoiled());
         let (directory, hold) = core
             .inbox()
             .begin(name.get(..32).unwrap_or_default(), &manifest, &own)

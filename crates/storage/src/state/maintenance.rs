@@ -22,7 +22,7 @@ pub(super) enum UpkeepJob {
 
 /// Runs until the store is closed.
 pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
-    let mut unflushed_since = None;
+    let (mut unflushed_since, mut is_stuck) = (None, false);
     let mut applied = core.applied();
     loop {
         match jobs.recv_timeout(TICK) {
@@ -40,10 +40,8 @@ pub(super) fn run(core: &Core, jobs: &Receiver<UpkeepJob>) {
         core.bury();
         core.clear_inbox();
         core.release_checkpoints();
-        if core.discard_spoiled() {
-            // Consensus needs a checkpoint to send.
-            drop(take_checkpoint(core));
-        }
+        // A failure is the state's fault, which another attempt would only repeat.
+        is_stuck = core.has_spoiled() && (is_stuck || take_checkpoint(core).is_err());
     }
 }
 
@@ -69,7 +67,6 @@ fn flush_if_due(core: &Core, since: Option<Instant>) -> Option<Instant> {
 
 fn take_checkpoint(core: &Core) -> Result<Checkpoint, Fault> {
     core.flush()?;
-    core.discard_spoiled();
     let generation = core.current();
     let result = {
         let mut hashes = core.hashes.lock().unwrap_or_else(PoisonError::into_inner);

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use banyan_domain::{Position, ViewFault};
 use banyan_storage::internal::state_damage;
@@ -64,9 +64,17 @@ fn a_checkpoint_that_is_doubted_is_proven_or_replaced() {
         "{fault}"
     );
     drop((checkpoint, later));
-    let replacement = stores.state.checkpoint().wait().unwrap();
-    replacement.prove().unwrap();
-    drop(replacement);
+    // A leader that finds no checkpoint to send stops, so the replacement must leave no gap.
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        let newest = stores.state.newest_checkpoint().unwrap();
+        assert_eq!(newest.manifest().index, 121);
+        if newest.prove().is_ok() {
+            break;
+        }
+        assert!(Instant::now() < deadline, "it was not replaced");
+        std::thread::yield_now();
+    }
     assert_eq!(damage_after_restart(stores, directory.path()), None);
 }
 
