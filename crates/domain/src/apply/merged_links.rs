@@ -8,8 +8,8 @@ use super::reciprocal_links::{Others, half_of, overlap};
 use super::work::Work;
 use crate::persons::entered::DERIVED_FIELDS;
 use crate::{
-    Link, LinkEnd, LinkEnding, PersonField, PersonVersion, RelationshipRole, VersionNumber, View,
-    ViewFault,
+    Link, LinkEnd, LinkEnding, MaritalStatus, PersonField, PersonVersion, RelationshipRole,
+    VersionNumber, View, ViewFault,
 };
 
 /// Opens the kept record `ours`, with the closed record's entered value in each field that it
@@ -25,12 +25,21 @@ pub(super) fn take_entered<V: View>(
     let closed = families::opened(work, closed)?;
     ours.entered.clone_from(&kept.entered);
     let states_marriage = closed.data.marital_status.is_some() || closed.data.spouse.is_some();
+    // A registered marriage only hides such a status, which returns if the marriage is taken back.
+    let is_hidden = kept.data.marital_status.is_none()
+        && kept.data.spouse.is_none()
+        && closed.data.spouse.is_none()
+        && closed.data.marital_status != Some(MaritalStatus::Married)
+        && !kept
+            .links
+            .iter()
+            .any(|it| it.tie == RelationshipRole::Spouse && it.from_forms && !it.is_void());
     for field in DERIVED_FIELDS {
         let is_taken = match (field, closed.data.value(field)) {
             _ if let Some(chosen) = choice(field) => chosen,
             (PersonField::Household, _) => takes(field),
             (PersonField::MaritalStatus | PersonField::Spouse, _) => {
-                takes(field) && states_marriage
+                (takes(field) || is_hidden) && states_marriage
             }
             (_, crate::FieldValue::Relative(Some(named))) => {
                 let holder = named

@@ -233,8 +233,13 @@ pub(super) fn rival<'a, V: View>(
     }
     Ok(party.later(|old, new| match link.tie {
         Role::Spouse => {
-            (old.data.marital_status, &old.data.spouse)
-                != (new.data.marital_status, &new.data.spouse)
+            // A registered marriage overrides a single status that a merge has filled in.
+            let is_overridden = new.provenance.command == CommandName::MergeRecords
+                && !link.from_forms
+                && old.data.marital_status.is_none()
+                && new.data.marital_status != Some(MaritalStatus::Married);
+            old.data.spouse != new.data.spouse
+                || old.data.marital_status != new.data.marital_status && !is_overridden
         }
         Role::Parent => {
             new.provenance.command == CommandName::RecogniseParent && old.data != new.data
