@@ -6,7 +6,6 @@ use std::{future::ready, sync::Arc, time::Duration};
 use banyan_consensus::{
     Member,
     internal::{Witnesses, has_quorum, witness_of},
-    restore::hash_of,
 };
 use banyan_wire::internal_v1::{HashEntryReply, HashEntryRequest};
 use openraft_rt::AsyncRuntime as _;
@@ -36,6 +35,7 @@ async fn run(nation: Nation, node: Arc<Node>) {
         ready(rival.is_some_and(|it| has_quorum(&it)))
     };
     let read = |index| Ok(node.machine.log(|log| log.entry(index).cloned()));
+    let own = |request| ready(Ok(hash_own(&node, request).unwrap_or_default()));
     let ask = |leader, request| ready(Ok(reach(leader).and_then(|it| hash_entry(&it, request))));
     let mut witnesses = Witnesses::new(witness_of(&registry.status()));
     loop {
@@ -44,7 +44,7 @@ async fn run(nation: Nation, node: Arc<Node>) {
         if rollbacks.must_stop() {
             return node.stop_diverged("a rival leader revealed a fork");
         }
-        let compare = |witness| rollbacks.check_witness(&registry, witness, read, ask);
+        let compare = |witness| rollbacks.check_witness(&registry, witness, read, own, ask);
         let next = witness_of(&registry.status());
         let _infallible = witnesses.check(next, compare).await;
         if rollbacks.must_stop() {
@@ -55,11 +55,15 @@ async fn run(nation: Nation, node: Arc<Node>) {
 
 fn hash_entry(leader: &Node, request: HashEntryRequest) -> Option<HashEntryReply> {
     let is_current = leader.leads() && leader.status()?.term >= request.term;
-    leader.machine.log(|log| {
-        let hash = log.entry(request.index).map(|it| hash_of(it).to_vec());
-        is_current.then(|| HashEntryReply {
-            purged: log.purged() >= Some(request.index),
-            hash: hash.unwrap_or_default().into(),
-        })
+    hash_own(leader, request).filter(|_| is_current)
+}
+
+fn hash_own(node: &Node, request: HashEntryRequest) -> Option<HashEntryReply> {
+    let (applied, rollbacks) = (node.status()?.applied, node.rollbacks()?);
+    node.machine.log(|log| {
+        let read = |index| Ok(log.entry(index).cloned());
+        let mut reply = rollbacks.hashes.reply(request, applied, read).ok()?;
+        reply.purged = log.purged() >= Some(request.index);
+        Some(reply)
     })
 }

@@ -10,8 +10,9 @@ use banyan_wire::internal_v1::{HashEntryReply, HashEntryRequest};
 use openraft::storage::RaftStateMachine;
 use openraft_rt::AsyncRuntime;
 
+use super::log_hashes::{DEPTH_MAX, RANGES_MAX};
 use super::rollback::{Loss, Rollbacks};
-use crate::{Consensus, Member, Status, restore::hash_of, types::TypeConfig};
+use crate::{Consensus, Member, Status, types::TypeConfig};
 
 const WITNESSES_MAX: usize = 8;
 
@@ -82,21 +83,50 @@ impl Witnesses {
     }
 }
 
-/// Returns the last entry from `low` on whose term is before that of `high`. `term_at` returns
-/// `None` for a purged entry.
-fn end_of_earlier_term(
-    mut low: Position,
-    mut high: Position,
-    term_at: impl Fn(u64) -> Result<Option<u64>, String>,
-) -> Result<Position, String> {
-    while high.index - low.index > 1 {
-        let index = low.index.midpoint(high.index);
-        match term_at(index)?.unwrap_or(low.term) {
-            term if term < high.term => low = Position { term, index },
-            _ => high.index = index,
+/// Compares this node's log with the leader's, from `index` back to `previous`. Returns whether
+/// they are equal, or `None` if the leader does not respond.
+///
+/// The first range has its full depth, because the entries before `previous` may have been compared
+/// only with a leader on the same side of the fork. At most [`RANGES_MAX`] ranges are compared.
+async fn logs_match<O, F>(
+    mut request: HashEntryRequest,
+    previous: Option<Position>,
+    own: impl Fn(HashEntryRequest) -> O,
+    ask: impl Fn(HashEntryRequest) -> F,
+) -> Result<Option<bool>, String>
+where
+    O: Future<Output = Result<HashEntryReply, String>>,
+    F: Future<Output = Result<Option<HashEntryReply>, String>>,
+{
+    for _ in 0..RANGES_MAX {
+        let mut ours = own(request).await?;
+        if ours.hash.is_empty() {
+            return Ok(Some(true));
+        }
+        request.depth = ours.depth;
+        let Some(theirs) = ask(request).await? else {
+            return Ok(None);
+        };
+        if !theirs.purged && theirs.hash != ours.hash {
+            return Ok(Some(false));
+        }
+        if theirs.depth == 0 {
+            return Ok(Some(true));
+        }
+        if theirs.depth < request.depth {
+            request.depth = theirs.depth;
+            ours = own(request).await?;
+        }
+        if theirs.depth == ours.depth && theirs.range_hash != ours.range_hash {
+            return Ok(Some(false));
+        }
+        let next = request.index.checked_sub(DEPTH_MAX.into());
+        match next.filter(|next| previous.is_some_and(|it| it.index < *next)) {
+            Some(next) if request.depth == DEPTH_MAX => request.index = next,
+            _ => break,
         }
     }
-    Ok(low)
+    Ok(Some(true))
 }
 
 /// Whether a leader confirmed this node's state within a time that spans an election.
@@ -111,52 +141,45 @@ where
 }
 
 impl Rollbacks {
-    /// Implements [`Consensus::check_witness`]. `ask` returns `None` if no leader responds.
+    /// Implements [`Consensus::check_witness`]. `own` hashes this node's log. `ask` returns `None`
+    /// if no leader responds.
     ///
     /// # Errors
-    /// Those of `read` and `ask`.
-    pub async fn check_witness<R, SM, F>(
+    /// Those of `read`, `own` and `ask`.
+    pub async fn check_witness<R, SM, O, F>(
         &self,
         node: &Consensus<R, SM>,
-        Witness {
-            mut entry,
-            term,
-            previous,
-        }: Witness,
+        witness: Witness,
         read: impl Fn(u64) -> io::Result<Option<LogRecord>>,
+        own: impl Fn(HashEntryRequest) -> O,
         ask: impl Fn(Member, HashEntryRequest) -> F,
     ) -> Result<bool, String>
     where
         R: AsyncRuntime,
         SM: RaftStateMachine<TypeConfig<R>>,
+        O: Future<Output = Result<HashEntryReply, String>>,
         F: Future<Output = Result<Option<HashEntryReply>, String>>,
     {
         let Some(leader) = node.leader() else {
             return Ok(false);
         };
-        let read = |index| read(index).map_err(|error| error.to_string());
-        loop {
-            let index = entry.index;
-            // After a snapshot, the log may hold another entry than the applied one.
-            let Some(ours) = read(index)?.filter(|it| it.term == entry.term && !node.leads())
-            else {
-                return Ok(true);
-            };
-            let Some(theirs) = ask(leader.clone(), HashEntryRequest { index, term }).await? else {
-                return Ok(false);
-            };
-            if !theirs.purged && theirs.hash != hash_of(&ours)[..] {
-                self.set_own(Loss::Diverged);
-                return Ok(true);
-            }
-            // A branch can begin and end between two witnesses, so compare the end of each term.
-            let Some(previous) = previous.filter(|it| it.term < entry.term && it.index < index)
-            else {
-                return Ok(true);
-            };
-            entry =
-                end_of_earlier_term(previous, entry, |index| Ok(read(index)?.map(|it| it.term)))?;
+        let Position { term, index } = witness.entry;
+        let ours = read(index).map_err(|error| error.to_string())?;
+        // After a snapshot, the log may hold another entry than the applied one.
+        if node.leads() || ours.is_none_or(|it| it.term != term) {
+            return Ok(true);
         }
+        let request = HashEntryRequest {
+            index,
+            term: witness.term,
+            depth: DEPTH_MAX,
+        };
+        let ask = |request| ask(leader.clone(), request);
+        let matched = logs_match(request, witness.previous, own, ask).await?;
+        if matched == Some(false) {
+            self.set_own(Loss::Diverged);
+        }
+        Ok(matched.is_some())
     }
 
     /// Implements [`Consensus::check_rival`]. `probe` asks a member whether it has a quorum.
@@ -190,26 +213,135 @@ mod tests {
     use futures::FutureExt as _;
 
     use super::*;
+    use crate::cluster::log_hashes::LogHashes;
+
+    const LAST: u64 = 3 * DEPTH_MAX as u64;
+
+    /// A log of one term from `first` on, whose entry `odd` is from the other side of a fork.
+    fn log(first: u64, odd: Option<u64>) -> impl Fn(HashEntryRequest) -> HashEntryReply {
+        let hashes = LogHashes::default();
+        move |request| {
+            let read = |index| {
+                let bytes = vec![0x0a, u8::from(odd == Some(index))].into();
+                let term = 1;
+                Ok((index >= first).then_some(LogRecord { index, term, bytes }))
+            };
+            let mut reply = hashes.reply(request, Some(at(LAST)), read).unwrap();
+            reply.purged = request.index < first;
+            reply
+        }
+    }
+
+    fn at(index: u64) -> Position {
+        Position { term: 1, index }
+    }
+
+    fn matches(
+        previous: u64,
+        ours: impl Fn(HashEntryRequest) -> HashEntryReply,
+        theirs: impl Fn(HashEntryRequest) -> HashEntryReply,
+    ) -> bool {
+        let request = HashEntryRequest {
+            index: LAST,
+            term: 1,
+            depth: DEPTH_MAX,
+        };
+        let own = |request| ready(Ok(ours(request)));
+        let ask = |request| ready(Ok(Some(theirs(request))));
+        let matched = logs_match(request, Some(at(previous)), own, ask).now_or_never();
+        matched.unwrap().unwrap().unwrap()
+    }
 
     #[test]
-    fn the_end_of_each_term_is_found() {
-        let terms = [1, 1, 2, 2, 2, 4, 5, 5, 5];
-        let at = |index: u64| Position {
-            term: terms[usize::try_from(index).unwrap()],
-            index,
-        };
-        for (high, end) in [(8, 5), (6, 5), (5, 4), (4, 1), (2, 1)] {
-            let found = end_of_earlier_term(at(0), at(high), |index| Ok(Some(at(index).term)));
-            assert_eq!(found, Ok(at(end)));
+    fn an_odd_entry_is_found_if_both_logs_still_have_it() {
+        let edge = LAST - u64::from(DEPTH_MAX);
+        let indexes = [1, 2, edge, edge + 1, LAST - 1, LAST];
+        for (ours, theirs) in [(0, 0), (2, 0), (0, 2), (edge + 1, edge), (edge, LAST)] {
+            assert!(matches(0, log(ours, None), log(theirs, None)));
+            for odd in indexes {
+                let matched = matches(0, log(ours, Some(odd)), log(theirs, None));
+                assert_eq!(matched, odd < ours.max(theirs), "{odd} {ours} {theirs}");
+            }
         }
+    }
+
+    #[test]
+    fn entries_before_the_previous_witness_are_compared_again() {
+        assert!(!matches(LAST - 1, log(0, Some(LAST - 100)), log(0, None)));
+    }
+
+    #[test]
+    fn an_older_leader_compares_only_the_witness() {
+        let current = log(0, None);
+        let older = |request| HashEntryReply {
+            hash: current(request).hash,
+            ..HashEntryReply::default()
+        };
+        assert!(matches(0, log(0, Some(LAST - 1)), older));
+        assert!(!matches(0, log(0, Some(LAST)), older));
+    }
+
+    #[test]
+    fn a_long_gap_takes_few_requests() {
+        let (ours, asked) = (log(0, None), RefCell::new(0));
+        let request = HashEntryRequest {
+            index: 100 * LAST,
+            term: 1,
+            depth: DEPTH_MAX,
+        };
+        let own = |request| ready(Ok(ours(request)));
+        let ask = |request| {
+            *asked.borrow_mut() += 1;
+            ready(Ok(Some(ours(request))))
+        };
+        let matched = logs_match(request, Some(at(0)), own, ask).now_or_never();
+        assert_eq!(matched, Some(Ok(Some(true))));
+        assert_eq!(asked.into_inner(), RANGES_MAX);
+    }
+
+    #[test]
+    fn large_entries_are_read_over_several_requests() {
+        let (hashes, bytes) = (
+            LogHashes::default(),
+            bytes::Bytes::from(vec![0x0a; 4 << 20]),
+        );
+        let request = HashEntryRequest {
+            index: 9,
+            term: 1,
+            depth: DEPTH_MAX,
+        };
+        let read = |index| {
+            let (term, bytes) = (1, bytes.clone());
+            Ok(Some(LogRecord { index, term, bytes }))
+        };
+        let depths = [(); 3].map(|()| hashes.reply(request, Some(at(9)), read).unwrap().depth);
+        assert_eq!(depths, [4, 8, 10]);
+    }
+
+    #[test]
+    fn only_applied_entries_are_read_once() {
+        let (hashes, reads) = (LogHashes::default(), RefCell::new(Vec::new()));
+        let request = HashEntryRequest {
+            index: 5,
+            term: 1,
+            depth: 4,
+        };
+        let read = |index| {
+            reads.borrow_mut().push(index);
+            let (term, bytes) = (1, bytes::Bytes::new());
+            Ok(Some(LogRecord { index, term, bytes }))
+        };
+        let first = hashes.reply(request, Some(at(3)), read).unwrap();
+        reads.take();
+        assert_eq!(hashes.reply(request, Some(at(3)), read).unwrap(), first);
+        assert_eq!(reads.take(), [5, 5, 4]);
     }
 
     #[test]
     fn the_last_entry_before_a_partition_is_compared_after_it() {
         let at = |index| {
-            let entry = Position { term: 1, index };
             Some(Witness {
-                entry,
+                entry: at(index),
                 term: 1,
                 previous: None,
             })

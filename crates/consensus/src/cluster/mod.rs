@@ -3,6 +3,7 @@
 pub(crate) mod disk_space;
 pub(crate) mod facts;
 pub(crate) mod log_check;
+pub(crate) mod log_hashes;
 pub(crate) mod member;
 pub(crate) mod membership;
 pub(crate) mod peers;

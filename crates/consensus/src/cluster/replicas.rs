@@ -71,8 +71,8 @@ impl Consensus {
         witness_of(&self.status())
     }
 
-    /// Compares an entry's content with the leader's, and returns whether they could be compared.
-    /// This finds a fork whose branches have the same terms. If they differ, the node has
+    /// Compares the entries up to a witness with the leader's, and returns whether they could be
+    /// compared. This finds a fork whose branches have the same terms. If they differ, the node has
     /// [diverged](Consensus::diverged).
     pub fn check_witness(&self, witness: Witness) -> BoxFuture<'_, Result<bool, String>> {
         Box::pin(async move {
@@ -80,9 +80,13 @@ impl Consensus {
                 return Ok(false);
             };
             let read = |index| entry_at(&peers.stores, index);
+            let own = |request| async move {
+                let hashed = Replica(self.clone()).hash_own(request).await;
+                hashed.map_err(|status| status.message().to_owned())
+            };
             let ask = |leader, request| self.hash_entry(leader, request);
             let rollbacks = peers.network().rollbacks();
-            rollbacks.check_witness(self, witness, read, ask).await
+            rollbacks.check_witness(self, witness, read, own, ask).await
         })
     }
 

@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use tonic::Status;
 
 use crate::{
+    cluster::log_hashes::LogHashes,
     consensus::Consensus,
     network::final_refusal::FinalRefusal,
     types::{TypeConfig, position},
@@ -50,6 +51,8 @@ pub struct Rollbacks {
     members: watch::Sender<BTreeMap<u64, Loss>>,
     /// The term and id of the latest [rival](is_rival) that sent an append.
     pub(crate) rival: watch::Sender<Option<(u64, u64)>>,
+    /// What the log check compares.
+    pub hashes: LogHashes,
 }
 
 impl Rollbacks {

@@ -19,7 +19,6 @@ use super::FRAME_BYTES_MAX;
 use super::server::caller;
 use super::snapshot_send::{frame, send_files};
 use crate::cluster::peers::Peers;
-use crate::restore::hash_of;
 use crate::settings::SNAPSHOT_IDLE_MAX;
 use crate::{Consensus, Role, types::TypeConfig};
 use banyan_wire::identity::PermittedRole;
@@ -44,6 +43,25 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Replica<R, SM> {
     pub(super) fn peers(&self) -> Result<&Peers<R>, Status> {
         let peers = self.0.peers();
         peers.ok_or_else(|| Status::unimplemented("the network is simulated"))
+    }
+
+    /// Hashes a range of this node's log.
+    pub(crate) async fn hash_own(
+        &self,
+        request: wire::HashEntryRequest,
+    ) -> Result<wire::HashEntryReply, Status> {
+        let peers = self.peers()?;
+        let (stores, network) = (peers.stores.clone(), peers.network().clone());
+        let applied = self.0.status().applied;
+        let hashed = R::spawn_blocking(move || {
+            let read = |index| entry_at(&stores, index);
+            let mut reply = network.rollbacks().hashes.reply(request, applied, read)?;
+            // Checked after the read, because the log may be purged meanwhile.
+            reply.purged =
+                reply.hash.is_empty() && stores.log.bounds().purged >= Some(request.index);
+            Ok(reply)
+        });
+        hashed.await.and_then(|it| it).map_err(internal)
     }
 
     /// Returns this node's digest, and acts on the verdict if there is one.
@@ -106,18 +124,13 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> replicas_server::Repl
         &self,
         call: Request<wire::HashEntryRequest>,
     ) -> Result<Response<wire::HashEntryReply>, Status> {
-        let (wire::HashEntryRequest { index, term }, status) = (call.into_inner(), self.0.status());
-        if status.role != Role::Leader || status.term < term {
+        let (request, status) = (call.into_inner(), self.0.status());
+        if status.role != Role::Leader || status.term < request.term {
             return Err(Status::failed_precondition(
                 "this node is not the current leader",
             ));
         }
-        let stores = self.peers()?.stores.clone();
-        let hashed = R::spawn_blocking(move || hash_entry(&stores, index)).await;
-        hashed
-            .and_then(|it| it)
-            .map(Response::new)
-            .map_err(internal)
+        self.hash_own(request).await.map(Response::new)
     }
 
     async fn fetch_state(
@@ -169,19 +182,10 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> replicas_server::Repl
 
 /// Reads one log entry. Blocks.
 pub(crate) fn entry_at(stores: &Stores, index: u64) -> io::Result<Option<LogRecord>> {
-    if stores.log.bounds().purged >= Some(index) {
+    if stores.log.bounds().first.is_none_or(|first| index < first) {
         return Ok(None);
     }
     Ok(stores.log.read(index..index.saturating_add(1), 1)?.pop())
-}
-
-fn hash_entry(stores: &Stores, index: u64) -> io::Result<wire::HashEntryReply> {
-    let hash = entry_at(stores, index)?.map(|entry| hash_of(&entry).to_vec());
-    Ok(wire::HashEntryReply {
-        // Checked after the read, because the log may be purged meanwhile.
-        purged: hash.is_none() && stores.log.bounds().purged >= Some(index),
-        hash: hash.unwrap_or_default().into(),
-    })
 }
 
 async fn next<R: AsyncRuntime>(
