@@ -303,7 +303,7 @@ families() {
   record "$rows >>undone$n.csv '36,$undone,Xồng Bá Hợi,1992-07-0$n,male,40,16663,,,,,,,,,'"
   record "banyan --as centre@central import family$n.csv --json"
   record "banyan --as centre@central import undone$n.csv --json >import$n.json"
-  local undo="import --undo \$(grep -oE '\b[0-9a-f]{16}\b' import$n.json) --reason misfiled"
+  local undo="import --undo \$(grep -m1 -oE '\b[0-9a-f]{16}\b' import$n.json) --reason misfiled"
   centre "$undo"
   reviewer "$undo --approve"
 

@@ -469,7 +469,9 @@ fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
 fn rerun(desk: &Desk, recorded: &Value) -> Value {
     let command = recorded["command"].as_str().unwrap();
     let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
-    let new = Value::from(parse_documents(&run(desk, command, exit)));
+    // The recorded pattern for an import's ID also matches the decimals of a slow import's rate.
+    let command = command.replace("$(grep -oE ", "$(grep -m1 -oE ");
+    let new = Value::from(parse_documents(&run(desk, &command, exit)));
     assert_same_shape(recorded, &new);
     new
 }
