@@ -1,5 +1,6 @@
 //! What a merge does to the fields and the household of the kept record, and how parting undoes it.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::change::Change;
@@ -8,10 +9,11 @@ use super::work::{Work, history};
 use super::{correction, families, kin, legacy, merged_links};
 use crate::internal::Feature;
 use crate::limits::HOUSEHOLD_MEMBERS_MAX;
+use crate::persons::timeline::Item;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
-    PersonData, PersonField, PersonVersion, Place, Rejection, RelationToHead, RelationshipRole,
-    VersionNumber, View, ViewFault,
+    PersonData, PersonField, PersonId, PersonVersion, Place, Rejection, RelationToHead,
+    RelationshipRole, VersionNumber, View, ViewFault,
 };
 
 /// Fields that come from one record together, so that they cannot contradict each other.
@@ -120,6 +122,16 @@ fn is_taken(field: PersonField, kept: &PersonVersion, closed: &PersonVersion) ->
     adds(field)
 }
 
+/// Whether a merge with `kept` would take a value that `closed` has for this item.
+pub(super) fn would_take(item: Item, kept: &PersonVersion, closed: &PersonVersion) -> bool {
+    let (ours, theirs) = (&kept.data.contact, &closed.data.contact);
+    match item {
+        Item::Field(field) => !closed.data.value(field).is_empty() && is_taken(field, kept, closed),
+        Item::Mobile => ours.mobile.is_none() && theirs.mobile.is_some(),
+        Item::Email => ours.email.is_none() && theirs.email.is_some(),
+    }
+}
+
 /// Fills the kept record from the closed one, and gives it the closed one's place in a household
 /// if it takes that address.
 pub(super) fn fill<V: View>(
@@ -183,11 +195,8 @@ pub(super) fn fill<V: View>(
 }
 
 /// The reason of the version by which the migration completes an earlier merge.
-pub(super) fn completion_reason(closed: &PersonVersion) -> String {
-    format!(
-        "filled from R{}, which was merged into this record",
-        closed.person
-    )
+pub(super) fn completion_reason(closed: PersonId) -> String {
+    format!("filled from R{closed}, which was merged into this record")
 }
 
 /// Fills a record that a merge below feature level 3 left as it was. What has changed since the
@@ -250,6 +259,46 @@ pub(super) fn overruled(
     changed.map(|info| format!("data.{}", info.name))
 }
 
+/// Returns the version that filled a record from `closed`: the merge, or its completion.
+fn filled_by<'a>(
+    versions: impl IntoIterator<Item = &'a PersonVersion>,
+    merged: VersionNumber,
+    closed: PersonId,
+) -> VersionNumber {
+    let reason = completion_reason(closed);
+    let completed = versions.into_iter().find(|it| {
+        let source = &it.provenance;
+        it.version > merged
+            && source.actor.principal.as_str() == super::migration::PRINCIPAL
+            && source.reason.iter().any(|it| it.as_str() == reason)
+    });
+    completed.map_or(merged, |it| it.version)
+}
+
+/// A merge that was parted again, as versions of the kept record.
+pub(crate) struct Parted {
+    pub(crate) merged: VersionNumber,
+    /// From the version that took the other record's values, until the parting.
+    pub(crate) filled: Range<VersionNumber>,
+}
+
+impl Parted {
+    /// Returns a record's parted merges, newest first. `versions` may come in any order.
+    pub(crate) fn of<'a>(versions: impl Iterator<Item = &'a PersonVersion> + Clone) -> Vec<Self> {
+        let newest = versions.clone().max_by_key(|it| it.version);
+        let ties = newest.into_iter().flat_map(|it| it.links.iter().rev());
+        let parted = ties.filter(|it| it.tie == RelationshipRole::ClosedRecord);
+        Vec::from_iter(parted.filter_map(|tie| {
+            let end = tie.ended.as_ref()?.recorded;
+            let earlier = versions.clone().filter(|it| it.version < end);
+            Some(Self {
+                merged: tie.recorded,
+                filled: filled_by(earlier, tie.recorded, tie.person)..end,
+            })
+        }))
+    }
+}
+
 /// Takes back what a merge, or its completion, filled in, unless it has been changed since.
 pub(super) fn restore<V: View>(
     work: &Work<'_, V>,
@@ -258,62 +307,13 @@ pub(super) fn restore<V: View>(
     ours: &mut PersonVersion,
     households: &mut Households,
 ) -> Result<(), ViewFault> {
-    let reason = completion_reason(closed);
-    let completed = history(work.view, kept.person)?.into_iter().find(|it| {
-        let source = &it.provenance;
-        it.version > merged
-            && source.actor.principal.as_str() == super::migration::PRINCIPAL
-            && source.reason.iter().any(|it| it.as_str() == reason)
-    });
-    take_back(
-        work,
-        completed.map_or(merged, |it| it.version),
-        kept,
-        ours,
-        households,
-    )
-}
-
-fn take_back<V: View>(
-    work: &Work<'_, V>,
-    merged: VersionNumber,
-    kept: &PersonVersion,
-    ours: &mut PersonVersion,
-    households: &mut Households,
-) -> Result<(), ViewFault> {
-    let read = |number| families::opened(work, &work.version_at(kept.person, number)?);
-    let (then, before) = (
-        read(merged)?,
-        read(VersionNumber(merged.get().saturating_sub(1)))?,
-    );
-    let kept = &families::opened(work, kept)?;
-    let same = |one: &PersonVersion, other: &PersonVersion, fields: &[PersonField]| {
-        fields
-            .iter()
-            .all(|field| one.data.value(*field) == other.data.value(*field))
-    };
-    let is_filled =
-        |fields: &[PersonField]| same(kept, &then, fields) && !same(&before, &then, fields);
-    let is_derived = work.has(Feature::DerivedFamily);
-    let took_home = is_derived && before.household() != then.household()
-        || !same(&before, &then, &HOME)
-        || before.official_residence() != then.official_residence();
-    let returns = took_home
-        && same(kept, &then, &HOME)
-        && kept.official_residence() == then.official_residence();
+    let merged = filled_by(&history(work.view, kept.person)?, merged, closed.person);
+    let filling = Filling::read(work, kept.person, merged)?;
+    let (before, kept) = (&filling.before, &families::opened(work, kept)?);
+    let (is_derived, returns) = (filling.is_derived, filling.holds_home(kept));
+    filling.undo(kept, ours, returns);
     if returns {
         households.leave(work, kept)?;
-        ours.residence = before.official_residence();
-    }
-    for field in FIELDS.iter().map(|info| info.field) {
-        let is_restored = match field {
-            _ if HOME.contains(&field) => returns,
-            _ if MARRIAGE.contains(&field) => is_filled(&MARRIAGE),
-            _ => is_filled(&[field]),
-        };
-        if is_restored {
-            Arc::make_mut(&mut ours.data).copy_field(field, &before.data);
-        }
     }
     // The seat from the record's own form. Level 3 matches the form again if it is taken.
     if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
@@ -328,19 +328,86 @@ fn take_back<V: View>(
             households.enter(work, ours, to_head)?;
         }
     }
-    if is_derived {
-        let entered = ours.entered_mut();
-        entered
-            .listed
-            .retain(|it| before.listed().contains(it) || !then.listed().contains(it));
-        entered
-            .remarriages
-            .retain(|it| before.remarriages().contains(it) || !then.remarriages().contains(it));
-        if returns {
-            entered.is_list_read = before.entered.iter().any(|it| it.is_list_read);
-        }
-    } else {
+    if !is_derived {
         legacy::link_reassignment::follow_later_links(work, merged, kept, ours)?;
     }
     Ok(())
+}
+
+/// The kept record before and after a merge filled it. All versions hold entered values.
+pub(super) struct Filling {
+    pub(super) before: PersonVersion,
+    pub(super) then: PersonVersion,
+    is_derived: bool,
+}
+
+fn is_same(one: &PersonVersion, other: &PersonVersion, fields: &[PersonField]) -> bool {
+    fields
+        .iter()
+        .all(|field| one.data.value(*field) == other.data.value(*field))
+}
+
+impl Filling {
+    pub(super) fn read<V: View>(
+        work: &Work<'_, V>,
+        kept: PersonId,
+        filled: VersionNumber,
+    ) -> Result<Self, ViewFault> {
+        let read = |number| families::opened(work, &work.version_at(kept, number)?);
+        Ok(Self {
+            then: read(filled)?,
+            before: read(VersionNumber(filled.get().saturating_sub(1)))?,
+            is_derived: work.has(Feature::DerivedFamily),
+        })
+    }
+
+    /// Whether a later version still has a home that the merge gave it.
+    pub(super) fn holds_home(&self, kept: &PersonVersion) -> bool {
+        let Self { before, then, .. } = self;
+        let took_home = self.is_derived && before.household() != then.household()
+            || !is_same(before, then, &HOME)
+            || before.official_residence() != then.official_residence();
+        took_home
+            && is_same(kept, then, &HOME)
+            && kept.official_residence() == then.official_residence()
+    }
+
+    /// Gives `ours` its own value wherever `kept` still has the one from the merge. The home
+    /// changes only if it `returns`, and without a seat from a form.
+    pub(super) fn undo(&self, kept: &PersonVersion, ours: &mut PersonVersion, returns: bool) {
+        let Self { before, then, .. } = self;
+        let is_filled =
+            |fields: &[PersonField]| is_same(kept, then, fields) && !is_same(before, then, fields);
+        if returns {
+            ours.residence = before.official_residence();
+        }
+        for item in Item::all() {
+            let is_restored = match item {
+                Item::Field(field) if HOME.contains(&field) => returns,
+                Item::Field(field) if MARRIAGE.contains(&field) => is_filled(&MARRIAGE),
+                Item::Mobile | Item::Email if !self.is_derived => {
+                    is_filled(&[PersonField::Contact])
+                }
+                _ => {
+                    let filled = item.value(&then.data);
+                    item.value(&kept.data) == filled && item.value(&before.data) != filled
+                }
+            };
+            if is_restored {
+                item.copy(&before.data, Arc::make_mut(&mut ours.data));
+            }
+        }
+        if self.is_derived {
+            let entered = ours.entered_mut();
+            entered
+                .listed
+                .retain(|it| before.listed().contains(it) || !then.listed().contains(it));
+            entered
+                .remarriages
+                .retain(|it| before.remarriages().contains(it) || !then.remarriages().contains(it));
+            if returns {
+                entered.is_list_read = before.entered.iter().any(|it| it.is_list_read);
+            }
+        }
+    }
 }

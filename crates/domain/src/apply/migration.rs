@@ -144,9 +144,10 @@ pub fn migrate_families(
                 .map(|link| view.version(link.person))
                 .transpose()?
                 .flatten();
-            let reason = closed
-                .as_ref()
-                .map_or_else(|| LINKED.to_owned(), merged_fields::completion_reason);
+            let reason = closed.as_ref().map_or_else(
+                || LINKED.to_owned(),
+                |it| merged_fields::completion_reason(it.person),
+            );
             let envelope = envelope(&record, time, features, &reason)?;
             let work = &work(&view, &envelope, position, features)?;
             let change = match merge.zip(closed) {

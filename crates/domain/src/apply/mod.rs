@@ -63,6 +63,7 @@ mod writes;
 pub use cards::fingerprint_duplicate;
 pub use concerned::persons_concerned;
 pub use expiry::expire;
+pub(crate) use merged_fields::Parted;
 pub use migration::{has_drifted, migrate, migrate_families, migrate_to};
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;

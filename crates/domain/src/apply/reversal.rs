@@ -70,7 +70,9 @@ fn naming(rule: RevertRule, event: &PersonVersion) -> Stop {
 /// Refuses the reversal if there is a later event that depends on it.
 fn blocked_by(later: Option<&PersonVersion>) -> Result<(), Stop> {
     later.map_or(Ok(()), |it| {
+        // Merging the records again would not undo a parting.
         let is_final = it.revision.amends.is_some()
+            || it.provenance.command == CommandName::PartRecords
             || matches!(
                 it.provenance.command.metadata().reversal,
                 Reversal::Never(_)
@@ -109,11 +111,47 @@ pub(super) fn may_repeat<V: View>(
     separate(authority::of_office(work, command, judged, day))
 }
 
+/// Whether the command has the PIN of a merged record, and that record has another event under
+/// the same version number. The officer may have read the number before the merge.
+fn may_mean_closed<V: View>(
+    work: &Work<'_, V>,
+    command: &RevertEvent,
+    kept: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    let pin = command.whose.pin().copied();
+    for tie in kept.closed_records().filter(|_| pin.is_some()) {
+        let theirs = history(work.view, tie.person)?;
+        if theirs.iter().any(|it| it.pin == pin)
+            && let Some(meant) = theirs.iter().find(|it| it.version == command.event)
+        {
+            let ours = work.view.version_at(kept.person, command.event)?;
+            return Ok(ours.is_none_or(|it| {
+                it.revision.entered_under != pin && !event::is_part_of(&it, meant)
+            }));
+        }
+    }
+    Ok(false)
+}
+
+/// Returns the refusal for a PIN or record number that leads to no history.
+fn not_found<V: View>(work: &Work<'_, V>, whose: PersonRef) -> Result<Stop, ViewFault> {
+    if let PersonRef::Record(person) = whose
+        && let Some(kept) = work.view.version(person)?.and_then(|it| it.merged_into())
+        && work.may_see_all(&work.record(kept)?)
+    {
+        return Ok(RevertRule::Merged.into());
+    }
+    Ok(Rejection::PersonNotFound.into())
+}
+
 fn take_step<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Result<Change, Stop> {
-    let current = work
-        .named(&command.whose)?
-        .ok_or(Rejection::PersonNotFound)?;
+    let Some(current) = work.named(&command.whose)? else {
+        return Err(not_found(work, command.whose)?);
+    };
     authority::of_office(work, command, &current, work.today())?;
+    if may_mean_closed(work, command, &current)? {
+        return Err(RevertRule::Merged.into());
+    }
     let (asked, open) = (
         Amendment {
             event: command.event,
@@ -168,6 +206,11 @@ fn amend<V: View>(
         event.own().try_for_each(|it| blocked_by(it.closed_by()))?;
     }
     let Some(date) = date else {
+        if !matches!(effect, EventEffect::Void | EventEffect::Death) {
+            event
+                .own()
+                .try_for_each(|it| blocked_by(it.hindered_merge(work)?))?;
+        }
         return match effect {
             EventEffect::Death => death::revert(work, &event),
             EventEffect::Link => links::revert(work, event),
@@ -239,6 +282,9 @@ pub(super) fn delegate<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, 
     let Some(current) = current else {
         return Ok(None);
     };
+    if may_mean_closed(work, command, &current)? {
+        return Ok(None);
+    }
     let (whose, reason) = (command.whose, command.reason.clone());
     let withdraws_date = command.step == RevertStep::Withdraw
         && current

@@ -119,6 +119,8 @@ coded! {
         InForce = 13 "the reform is in force: enter another reform that changes the units back",
         /// A later reversal or another final entry depends on it.
         HasFinalDependent = 14 "a later entry depends on it and is final, so enter the right facts as a new event",
+        /// The version may be one of a record that was merged into another.
+        Merged = 15 "this record was merged: part it to reach its own events, or use the kept record's PIN for that record's",
     }
 }
 

@@ -3,6 +3,7 @@
 //! Past dates, the current value after a late entry and the statistics all read this timeline.
 
 use super::revision::Standing;
+use crate::apply::Parted;
 use crate::{
     CalendarDate, EmailAddress, FIELDS, FieldValue, MobileNumber, PersonData, PersonField,
     PersonVersion,
@@ -53,7 +54,17 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
         let mut skipped = Vec::new();
         // Those of them whose reversal is still to come.
         let mut open = Vec::new();
+        let parted = Parted::of(versions.iter().copied());
         for pair in versions.windows(2) {
+            // What a parted merge brought was another person's, and never held.
+            let number = pair[1].version;
+            if parted
+                .iter()
+                .any(|it| [it.merged, it.filled.start].contains(&number))
+            {
+                continue;
+            }
+            let parts = parted.iter().any(|it| it.filled.end == number);
             let standing = Standing::of(pair[1], amendments.iter().copied());
             let (old, new) = (current(pair[0]), span(standing.date(), pair[1]));
             // Skipping or moving its event has already done what such an amendment does.
@@ -75,7 +86,8 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
                 // A correction of a skipped value says nothing about the one before it.
                 Standing::Since(None) if never_held => {}
                 // A new date says nothing against the same value before the event.
-                Standing::Since(None) => timeline.correct((!redates).then_some(old), new),
+                // Nor does a parting, whose old value was another person's.
+                Standing::Since(None) => timeline.correct((!redates && !parts).then_some(old), new),
                 Standing::Since(Some(_)) => timeline.insert(new, keeps_later),
             }
             let reverted = pair[1].revision.amends.filter(|it| it.date.is_none());
@@ -84,10 +96,12 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
             let is_newest = versions
                 .last()
                 .is_some_and(|it| it.version == pair[1].version);
-            // A reversal may derive another value than the one that held before the event.
+            // A reversal or a parting may derive another value than the one that held before.
+            let has_reverted = !parted.iter().any(|it| it.filled.contains(&number))
+                && (was_open && open.is_empty() || is_newest && !amendments.is_empty());
             if let Some(last) = timeline.0.last_mut()
                 && !keeps_later
-                && (was_open && open.is_empty() || is_newest && !amendments.is_empty())
+                && (has_reverted || parts)
                 && last.value != current(pair[1])
             {
                 *last = span(last.from, pair[1]);

@@ -93,6 +93,7 @@ impl Census {
             || before.data.birth_date != after.data.birth_date
             || before.data.birth_registration_place != after.data.birth_registration_place
             || after.revision.amends.is_some()
+            || after.closed_records().count() < before.closed_records().count()
             || before.death != after.death
             || before.death_recorded != after.death_recorded
             || before.is_closed() != after.is_closed()

@@ -21,6 +21,7 @@ mod links;
 mod listed;
 mod lives;
 mod localities;
+mod merged_reversals;
 mod moves;
 mod name_index;
 mod national_merger;

@@ -7,6 +7,7 @@ use super::{Amends, Stop, naming};
 use crate::apply::change::Change;
 use crate::apply::families::opened;
 use crate::apply::households::Households;
+use crate::apply::merged_fields::{Filling, Parted, would_take};
 use crate::apply::work::{Work, history};
 use crate::internal::{EventEffect, Standing};
 use crate::persons::timeline::Item;
@@ -23,6 +24,8 @@ pub(super) struct Party {
     opened: Vec<PersonVersion>,
     pub(super) before: PersonVersion,
     pub(super) made: PersonVersion,
+    /// The version in which the person left the household of `before`, unless that is `made`.
+    pub(super) left: Option<PersonVersion>,
     /// The version that the reversal makes.
     pub(super) next: PersonVersion,
     /// The event is about this person. Otherwise the record only followed it.
@@ -202,6 +205,11 @@ impl Event {
             }
         }
         parties.sort_by_key(|it| !it.is_own);
+        if matches!(effect, EventEffect::Fields | EventEffect::Residence) {
+            for party in parties.iter_mut().filter(|it| it.is_own) {
+                party.forget_parted(work, effect)?;
+            }
+        }
         Ok(Self {
             effect,
             parties,
@@ -286,11 +294,81 @@ impl Party {
         Ok(Self {
             before: opened(work, stored.get(at + 1).unwrap_or(&stored[at]))?,
             made: versions[at].clone(),
+            left: None,
             next: work.successor(&versions[0]),
             opened: versions,
             stored,
             is_own,
         })
+    }
+
+    /// Removes the other person's values from an event that was entered during a merge, if the
+    /// records have since been parted.
+    fn forget_parted<V: View>(
+        &mut self,
+        work: &Work<'_, V>,
+        effect: EventEffect,
+    ) -> Result<(), ViewFault> {
+        for parted in Parted::of(self.stored.iter()) {
+            if !parted.filled.contains(&self.before.version) {
+                continue;
+            }
+            let filling = Filling::read(work, self.made.person, parted.filled.start)?;
+            // Only the reversal of a move can take a person out of a household.
+            let may_return = effect == EventEffect::Residence
+                || filling.before.household() == filling.then.household();
+            if may_return && filling.holds_home(&self.before) {
+                self.left = Some(filling.then.clone());
+            }
+            for version in [&mut self.before, &mut self.made] {
+                let returns = may_return && filling.holds_home(version);
+                filling.undo(&version.clone(), version, returns);
+                if returns {
+                    version.residence = filling.before.residence;
+                }
+            }
+            if let Some(data) = self.made.late_change.take() {
+                let mut late = PersonVersion {
+                    data,
+                    ..self.made.clone()
+                };
+                filling.undo(&late.clone(), &mut late, false);
+                self.made.late_change = Some(late.data);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a later merge that would have taken a value of the closed record, had the event not
+    /// been entered. Taking the event back would leave the person without that value.
+    pub(super) fn hindered_merge<V: View>(
+        &self,
+        work: &Work<'_, V>,
+    ) -> Result<Option<&PersonVersion>, ViewFault> {
+        let numbers = [&self.before, &self.made].map(|it| self.version(it.version));
+        let [Some(before), Some(made)] = numbers else {
+            return Ok(None);
+        };
+        // The stored version before the event may hold values of a merge that was parted since.
+        let was_merged = Parted::of(self.stored.iter())
+            .iter()
+            .any(|it| it.filled.contains(&before.version));
+        let merges = self.next.closed_records();
+        for merge in merges.filter(|it| it.recorded > made.version) {
+            let closed = opened(work, &work.record(merge.person)?)?;
+            let is_lost = |item: Item| {
+                let is_entered = item.value(&self.before.data) != item.value(&self.made.data);
+                let rest = if is_entered { &self.before } else { &self.next };
+                item.value(&before.data) != item.value(&made.data)
+                    && (would_take(item, before, &closed)
+                        || was_merged && would_take(item, rest, &closed))
+                    && item.value(&rest.data) != item.value(&closed.data)
+            };
+            if Item::all().any(is_lost) {
+                return Ok(self.version(merge.recorded));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns a record that the reversal changes although the event did not.

@@ -9,14 +9,15 @@ use super::event::{Event, HouseholdPast, Party, standing};
 use super::links::Pair;
 use super::{Stop, amend, fields, separate};
 use crate::apply::change::Change;
+use crate::apply::merged_links::moved_by_closing;
 use crate::apply::work::{Decided, Work, history};
 use crate::apply::{correction, death, duplicate, families, link, residence, stay};
 use crate::internal::EventEffect;
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    Envelope, Finding, FindingCode, JoinHousehold, Mutation, NewMember, OverlayView, PersonId,
-    PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection, RevertEvent, RevertRule,
-    RevertStep, VersionNumber, View, ViewFault,
+    Envelope, FIELDS, Finding, FindingCode, JoinHousehold, Mutation, NewMember, OverlayView,
+    PersonField, PersonId, PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection,
+    RevertEvent, RevertRule, RevertStep, VersionNumber, View, ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
@@ -65,15 +66,20 @@ pub(in crate::apply) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -
     });
     let is_used = has_birth
         || crate::apply::registers::used_since(work, &versions[0], merged.provenance.time)?;
-    // If the events cannot all move, a death still does.
-    for only_deaths in [false, true] {
-        let moved = later
-            .iter()
-            .filter(|it| is_theirs(it.0) && (!only_deaths || it.1 == EventEffect::Death));
-        let moved = Vec::from_iter(moved.map(|it| it.0.version));
-        if moved.is_empty() {
-            break;
-        }
+    let select = |moves: &dyn Fn(&PersonVersion, EventEffect) -> bool| {
+        let moved = later.iter().filter(|it| moves(it.0, it.1));
+        Vec::from_iter(moved.map(|it| it.0.version))
+    };
+    let named = select(&|it, _| is_theirs(it));
+    let all = select(&|it, effect| {
+        is_theirs(it) || is_about_closed(it, effect, &versions, &merged, &theirs[0])
+    });
+    // If the events cannot all move, those under the other PIN still do, or at least a death.
+    let deaths = select(&|it, effect| is_theirs(it) && effect == EventEffect::Death);
+    let mut attempts = vec![all, named.clone(), deaths];
+    attempts.dedup();
+    for moved in attempts.into_iter().filter(|it| !it.is_empty()) {
+        let needs_officer = is_used || moved.len().min(named.len()) < later.len();
         let view = OverlayView::new(work.view as &dyn View);
         let &Work {
             envelope,
@@ -103,14 +109,52 @@ pub(in crate::apply) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -
             mutations: Vec::new(),
             author: None,
         };
-        if let Ok(change) =
-            separate(steps.hand_over(command, kept, &moved, is_used || moved.len() < later.len()))?
-        {
+        let handed = steps.hand_over(command, (kept, theirs[0].pin), &moved, needs_officer);
+        if let Ok(change) = separate(handed)? {
             return Ok(Ok(change));
         }
     }
     flag(&mut plain, is_used || !later.is_empty());
     Ok(Ok(plain))
+}
+
+/// Whether an event of the kept record is about a link or a household that the merge brought.
+/// Those return to the closed record, so the event must follow, under whichever PIN it was entered.
+fn is_about_closed(
+    event: &PersonVersion,
+    effect: EventEffect,
+    versions: &[PersonVersion],
+    merged: &PersonVersion,
+    closed: &PersonVersion,
+) -> bool {
+    let before = |of: &PersonVersion| versions.iter().find(|it| it.version < of.version);
+    let has_their_seat = event.household().is_some()
+        && event.household() == merged.household()
+        && before(merged).is_some_and(|it| it.household() != merged.household());
+    match effect {
+        _ if closed.pin.is_none() || event.revision.entered_under.is_some() => false,
+        EventEffect::LinkEnd => event.link_ended().is_some_and(|at| {
+            let link = &event.links[at];
+            link.recorded == merged.version
+                && moved_by_closing(closed)
+                    .any(|(_, it)| (it.tie, it.person) == (link.tie, link.person))
+        }),
+        EventEffect::Head => has_their_seat,
+        EventEffect::Fields => {
+            use PersonField::{CurrentResidence, Household, PermanentResidence};
+            let changes = |field| {
+                before(event).is_some_and(|it| it.data.value(field) != event.data.value(field))
+            };
+            let is_of_home =
+                |field| matches!(field, PermanentResidence | CurrentResidence | Household);
+            has_their_seat
+                && changes(PermanentResidence)
+                && FIELDS
+                    .iter()
+                    .all(|it| is_of_home(it.field) || !changes(it.field))
+        }
+        _ => false,
+    }
 }
 
 fn flag(change: &mut Change, needs_officer: bool) {
@@ -140,7 +184,7 @@ impl<'a> Steps<'a> {
     fn hand_over(
         mut self,
         parting: &Duplicate,
-        kept: PersonId,
+        (kept, closed): (PersonId, Option<Pin>),
         events: &[VersionNumber],
         needs_officer: bool,
     ) -> Result<Change, Stop> {
@@ -153,7 +197,10 @@ impl<'a> Steps<'a> {
                 parting.reason.clone(),
             );
             self.run(head, Command::RevertEvent(Box::new(command)), |work| {
-                read.push(Event::read(work, kept, number)?);
+                let mut event = Event::read(work, kept, number)?;
+                let under = &mut event.parties[0].made.revision.entered_under;
+                *under = under.or(closed);
+                read.push(event);
                 amend(work, Event::read(work, kept, number)?, None)
             })?;
         }

@@ -141,7 +141,7 @@ pub(super) fn reseat<V: View>(
     let Some(id) = next.household() else {
         return Ok(());
     };
-    let then = HouseholdPast::read(work, id, &party.made)?
+    let then = HouseholdPast::read(work, id, party.left.as_ref().unwrap_or(&party.made))?
         .before
         .ok_or(RevertRule::NoEvent)?;
     let place = |person| then.members.iter().position(|it| it.person == person);
