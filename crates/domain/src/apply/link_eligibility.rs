@@ -308,8 +308,14 @@ impl<V: View> Case<'_, V> {
 
     /// Whether the child or ward has nobody of that kind yet, or one who was married to the other person then.
     fn is_alone_or_couple(&self, tie: RelationshipRole) -> bool {
-        let mut others = holds(self.one, tie);
         let day = self.command.date;
+        let ends_later = |link: &Link| {
+            self.work.has(Feature::CareByDate)
+                && link.held_on(day)
+                && link.ended.iter().any(|end| end.date.certainly_after(day))
+        };
+        let links = self.one.links.iter();
+        let mut others = links.filter(|link| link.tie == tie && (link.holds() || ends_later(link)));
         match (others.next(), others.next()) {
             (None, _) => true,
             (Some(first), None) => self.other.links.iter().any(|link| {

@@ -149,6 +149,8 @@ features! {
     JoinsAfterFounding: RELEASE_0_4, Enabled;
     /// A move request lapses if the stay that spared a confirmation changes its commune.
     ExemptionByCommune: RELEASE_0_4, Enabled;
+    /// A guardianship or adoption cannot be backdated into one that has since ended.
+    CareByDate: RELEASE_0_4, Enabled;
 }
 
 impl Feature {
