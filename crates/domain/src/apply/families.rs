@@ -22,7 +22,7 @@ use super::change::{Change, Staged};
 use super::kin;
 use super::work::{Work, history};
 use crate::indexes::Term;
-use crate::internal::Feature;
+use crate::internal::{Feature, Standing};
 use crate::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
@@ -222,25 +222,56 @@ impl<'a, V: View> Family<'a, V> {
         {
             return Ok(false);
         }
-        self.has_had_name(&relative.name, at)
+        self.has_borne_name(&relative.name, at)
     }
 
+    /// Whether a record has shown a name, even by mistake.
     fn has_had_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
-        let compared = std::cell::RefCell::new(None);
-        self.has_had(at, |version| {
-            // Most versions repeat the name, and comparing spellings is slow.
-            if compared.borrow().as_ref() == Some(&version.data.name) {
-                return false;
-            }
-            if *name == version.data.name {
-                return true;
-            }
-            compared.replace(Some(version.data.name.clone()));
-            let (one, other) = (name, &version.data.name);
-            kin::names_agree(one, other)
-                || without_title(one).is_some_and(|one| kin::names_agree(&one, other))
-                || without_title(other).is_some_and(|other| kin::names_agree(one, &other))
-        })
+        self.finds_name(name, at, true)
+    }
+
+    /// Whether a record has had a name, other than by an event that was taken back.
+    fn has_borne_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
+        self.finds_name(name, at, false)
+    }
+
+    fn finds_name(&self, name: &PersonName, at: At, or_reverted: bool) -> Result<bool, ViewFault> {
+        let fits = |other: &PersonName| {
+            name == other
+                || kin::names_agree(name, other)
+                || without_title(name).is_some_and(|name| kin::names_agree(&name, other))
+                || without_title(other).is_some_and(|other| kin::names_agree(name, &other))
+        };
+        let person = self.after(at);
+        if fits(&person.data.name) {
+            return Ok(true);
+        } else if person.version.get() == 1 {
+            return Ok(false);
+        }
+        let versions = history(self.work.view, person.person)?;
+        let reverting = self.change.amends.as_ref().filter(|it| it.date.is_none());
+        let stands = |it: &PersonVersion| {
+            let is_it =
+                |event: &PersonVersion| (event.person, event.version) == (it.person, it.version);
+            Standing::of(it, &versions) != Standing::Reverted
+                && !reverting.is_some_and(|amends| is_it(&amends.event))
+        };
+        // An amendment brings back an earlier name, which may be that of a superseded change.
+        let counts = |it: &PersonVersion| match it.revision.amends {
+            _ if or_reverted => true,
+            None => stands(it),
+            Some(_) => versions.iter().any(|late| {
+                late.late_change
+                    .iter()
+                    .any(|data| data.name == it.data.name)
+                    && stands(late)
+            }),
+        };
+        // The oldest version of each run introduced the name.
+        let runs = versions.chunk_by(|one, other| one.data.name == other.data.name);
+        Ok(runs
+            .filter_map(<[_]>::last)
+            .any(|it| counts(it) && fits(&it.data.name)))
     }
 
     /// Whether the new version of a record, or any stored one, fits.

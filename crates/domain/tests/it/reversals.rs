@@ -258,6 +258,85 @@ fn a_parting_hands_over_a_change_of_head() {
 }
 
 #[test]
+fn a_version_number_under_a_merged_pin_never_reaches_the_other_record() {
+    let registry = story(
+        "RegisterPerson; pin: $twin; $form
+        CorrectPerson; pin: $man; called: Tí
+        CorrectPerson; pin: $twin; called: Tèo
+        CorrectPerson; pin: $twin; religion: 01
+        ReportDuplicate; pin: $man; with: $twin
+        MergeRecords; pin: $man; with: $twin; as: centre named merger
+        RevertEvent; pin: $twin; event: 3 => was merged
+        RequestRevert; pin: $twin; event: 1; basis: CORRECTION => was merged
+        RevertEvent; pin: record 4; event: 2 => was merged
+        RevertEvent; pin: record 4; event: 2; as: registrar 01 => PERSON_NOT_FOUND
+        CorrectPerson; pin: $twin; ethnicity: 02
+        RevertEvent; pin: $twin; event: 6
+        RevertEvent; pin: $twin; event: 5; $second
+        RevertEvent; pin: $twin; event: 3",
+    );
+    assert!(record(&registry, 1).data.other_name.is_some());
+    assert_ne!(
+        record(&registry, 4).data.religion,
+        Some(banyan_domain::Religion::new("01").unwrap())
+    );
+}
+
+#[test]
+fn a_parting_leaves_the_kept_person_their_own_past() {
+    let registry = story(
+        "CorrectPerson; pin: $man; religion: 01
+        ChangePerson; pin: $man; religion: 02; on: 2015-01-01
+        RegisterPerson; pin: $twin; $form; religion: 01; called: Tí
+        ReportDuplicate; pin: $man; with: $twin
+        MergeRecords; pin: $man; with: $twin; take: religion; as: centre named merger
+        ChangePerson; pin: $man; called: Tèo; on: 2020-01-01
+        PartRecords; pin: $man; with: $twin; $second",
+    );
+    let versions = Vec::from_iter(registry.view.history(PersonId(1)).cloned());
+    let day = banyan_domain::CalendarDate::parse("2010-01-01").unwrap();
+    let then = banyan_domain::true_on(&versions, day).unwrap().data;
+    assert_eq!(then.religion, record(&registry, 4).data.religion);
+    assert!(then.other_name.is_none());
+}
+
+#[test]
+fn a_name_that_was_taken_back_links_no_form() {
+    let child = "RegisterPerson; pin: 040090700205; name: Lý Văn Cún; born: 1990-07-01; sex: MALE; father: Lý Văn Chín $other";
+    let rename = "ChangePerson; pin: $other; name: Lý Văn Chín; on: 2020-01-01";
+    let again = "ChangePerson; pin: $other; name: Hồ Văn Mười; on: 2021-01-01";
+    let revert = "RevertEvent; pin: $other; event: 2";
+    let has_father = |lines: &[&str]| {
+        let registry = story(&lines.join("\n"));
+        let child = record(&registry, 4);
+        assert_eq!(
+            banyan_domain::internal::has_drifted(&registry.view, &child),
+            Ok(false)
+        );
+        child.links.iter().any(|it| it.holds())
+    };
+    assert!(has_father(&[child, rename, again]));
+    let last = "ChangePerson; pin: $other; name: Hồ Văn Một; on: 2022-01-01";
+    assert!(has_father(&[child, again, rename, revert, last]));
+    assert!(!has_father(&[child, rename, revert]));
+    assert!(!has_father(&[rename, revert, child]));
+    assert!(!has_father(&[child, rename, again, revert]));
+}
+
+#[test]
+fn a_guardianship_cannot_begin_during_another_one() {
+    story(
+        "RegisterPerson; pin: 040215700205; name: Lý Văn Cún; born: 2015-07-01; sex: MALE
+        AppointGuardian; pin: 040215700205; with: $man; on: 2020-01-01
+        EndGuardianship; pin: 040215700205; with: $man; on: 2021-12-01
+        AppointGuardian; pin: 040215700205; with: $other; on: 2021-01-01 => one guardian
+        AppointGuardian; pin: 040215700205; with: $other; on: 2022-01-01
+        RevertEvent; pin: 040215700205; event: AppointGuardian; on: 2021-01-01 => one guardian
+        RevertEvent; pin: 040215700205; event: AppointGuardian; on: 2021-12-01",
+    );
+}
+
+#[test]
 fn a_reform_is_withdrawn_until_it_is_in_force() {
     story(
         "ReformUnits; since: 2027-10-01; units: 16700 Phường Mới in 412 <- + 16669

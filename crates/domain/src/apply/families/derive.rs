@@ -173,7 +173,12 @@ impl<V: View> Family<'_, V> {
         else {
             return self.introduce(at);
         };
-        let is_renamed = identity(before) != identity(after);
+        // Taking back a superseded change removes a former name.
+        let reverts_name = self.change.amends.as_ref().is_some_and(|it| {
+            let mut stated = crate::internal::all_data(&it.event);
+            it.event.person == after.person && stated.any(|it| it.name != after.data.name)
+        });
+        let is_renamed = identity(before) != identity(after) || reverts_name;
         let is_remarried = before.links != after.links
             || entry::marriage(&before.data) != entry::marriage(&after.data)
             || before.entered != after.entered;

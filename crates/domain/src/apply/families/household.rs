@@ -306,7 +306,7 @@ impl<V: View> Family<'_, V> {
                 if !stays
                     && history(self.work.view, person)?.iter().any(was_there)
                     && (!has_short_number(&self.after(at).data)
-                        || self.has_had_name(&named.name, head)?)
+                        || self.has_borne_name(&named.name, head)?)
                 {
                     return Ok(true);
                 }
@@ -329,7 +329,7 @@ impl<V: View> Family<'_, V> {
         }
         let mut is_lost = false;
         for head in heads {
-            if self.after(head).merged_into().is_none() && self.has_had_name(&named.name, head)? {
+            if self.after(head).merged_into().is_none() && self.has_borne_name(&named.name, head)? {
                 if !self.after(head).is_gone() {
                     return Ok(false);
                 }
