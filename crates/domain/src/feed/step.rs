@@ -197,8 +197,8 @@ impl Step {
             let rows = FIELDS.iter();
             rows.filter(|it| it.shared.is_some_and(|it| fields.contains(&it)))
         };
-        for info in shared() {
-            if let FieldValue::Relative(Some(named)) = after.data.value(info.field)
+        for (info, version) in shared().flat_map(|it| [(it, before), (it, after)]) {
+            if let FieldValue::Relative(Some(named)) = version.data.value(info.field)
                 && let Some(pin) = &named.pin
                 && self.renumbers(view, pin)?
             {

@@ -222,7 +222,10 @@ impl History {
                 .partition_point(|it| it.0 < event.position.index),
         );
         // These enter one event in several steps, or refer to what the mistake left.
-        let name = Given(&fields(&later[0].1)).get("name").map(str::to_owned);
+        let entered = fields(&later[0].1);
+        let name = ["name", "father", "mother"]
+            .into_iter()
+            .find_map(|it| Given(&entered).get(it).map(str::to_owned));
         let words = [
             "PartRecords",
             "Void",
