@@ -140,7 +140,9 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
             rows.row("registered nowhere", &format!("since {since} ({how})"));
         } else {
             let household = residence.household_id;
-            let text = match person.data.iter().any(|data| data.household.is_some()) {
+            // Nodes before 0.4 show it only by the form's household.
+            let has_form = person.data.iter().any(|data| data.household.is_some());
+            let text = match residence.from_forms || has_form {
                 true => format!("in household {household}, according to forms"),
                 false => format!("since {since} in household {household}"),
             };

@@ -220,8 +220,7 @@ fn label(page: &Page, item: &FieldInfo) -> &'static str {
 
 /// The items that a correction can change. A residence that an office registered is not one.
 fn items(subject: &v1::PersonVersion) -> impl Iterator<Item = &'static FieldInfo> + use<> {
-    let is_registered =
-        subject.residence.is_some() && subject.data.iter().all(|it| it.household.is_none());
+    let is_registered = subject.residence.iter().any(|it| !it.from_forms);
     FIELDS.iter().filter(move |it| {
         Entry::of(it).next().is_some()
             && !(is_registered && it.field == PersonField::PermanentResidence)

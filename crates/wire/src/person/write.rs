@@ -125,6 +125,7 @@ pub fn residence_to_wire(residence: &Residence) -> v1::Residence {
         since: Some(date_to_wire(residence.since())),
         ended_by: residence.ending().map_or(0, ResidenceEnding::code),
         emigrated: matches!(residence, Residence::Emigrated { .. }),
+        from_forms: false,
     }
 }
 
@@ -148,7 +149,10 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         death: version.death.as_ref().map(death_to_wire),
         death_recorded: version.death_recorded.map_or(0, VersionNumber::get),
         life_status: version.life_status().code(),
-        residence: version.residence.as_ref().map(residence_to_wire),
+        residence: version.residence.map(|it| v1::Residence {
+            from_forms: version.has_residence_from_form(),
+            ..residence_to_wire(&it)
+        }),
         links: version.links.iter().map(link_to_wire).collect(),
         findings: version.findings.iter().map(finding_to_wire).collect(),
         provenance: Some(provenance_to_wire(&version.provenance).with_intake(version.intake)),

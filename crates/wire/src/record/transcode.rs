@@ -22,6 +22,7 @@ use crate::{internal_v1, v1};
 /// Field numbers of `StoredVersion`.
 const STORED_PERSON: u32 = 1;
 const STORED_ACTOR: u32 = 3;
+const STORED_ENTERED: u32 = 6;
 /// Field numbers of `PersonVersion`.
 const PERSON_ID: u32 = 1;
 const VERSION: u32 = 2;
@@ -32,6 +33,7 @@ const LIFE_STATUS: u32 = 6;
 const FINDINGS: u32 = 7;
 const PROVENANCE: u32 = 8;
 const LINKS: u32 = 11;
+const RESIDENCE: u32 = 12;
 /// The field number of `Link.ended`.
 const LINK_ENDED: u32 = 7;
 /// The field number of `Finding.code`.
@@ -61,6 +63,7 @@ pub struct VersionParts<'a> {
     person: &'a [u8],
     data: &'a [u8],
     actor: &'a [u8],
+    entered: &'a [u8],
 }
 
 /// What policy needs to know of a version to decide an office's read.
@@ -86,7 +89,8 @@ impl<'a> VersionParts<'a> {
     /// Splits a stored value.
     #[must_use]
     pub fn of(id: PersonId, version: VersionNumber, stored: &'a [u8]) -> Option<Self> {
-        let [Some(person), Some(actor)] = pick(stored, [STORED_PERSON, STORED_ACTOR])? else {
+        let numbers = [STORED_PERSON, STORED_ACTOR, STORED_ENTERED];
+        let [Some(person), Some(actor), entered] = pick(stored, numbers)? else {
             return None;
         };
         let [pin, data, death] = pick(person, [PIN, DATA, DEATH])?;
@@ -111,6 +115,7 @@ impl<'a> VersionParts<'a> {
             person,
             data: data?,
             actor,
+            entered: entered.unwrap_or_default(),
         })
     }
 
@@ -191,9 +196,31 @@ impl<'a> VersionParts<'a> {
         walk(self.person, |number, value, whole| {
             match number {
                 PROVENANCE => put(out, number, &[value?, &actor.encode_to_vec()]),
+                RESIDENCE => {
+                    let mut residence = v1::Residence::decode(value?).ok()?;
+                    residence.from_forms = self.is_from_forms(&residence)?;
+                    encoding::message::encode(number, &residence, out);
+                }
                 _ => out.extend_from_slice(whole),
             }
             Some(())
+        })
+    }
+
+    /// Reads `PersonVersion::has_residence_from_form` from the stored bytes.
+    fn is_from_forms(&self, residence: &v1::Residence) -> Option<bool> {
+        let [home, household] =
+            [PersonField::PermanentResidence, PersonField::Household].map(|it| it as u32 + 1);
+        let [address, shown] = pick(self.data, [home, household])?;
+        if residence.household_id == 0 {
+            return Some(residence.emigrated && address.is_some());
+        }
+        // `StoredEntered.fields` is packed, and every field number takes one byte.
+        Some(match pick(self.entered, [1, 2])? {
+            [Some(fields), Some(words)] if fields.iter().any(|it| u32::from(*it) == household) => {
+                pick(words, [household])? != [None]
+            }
+            _ => shown.is_some(),
         })
     }
 
