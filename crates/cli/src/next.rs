@@ -179,6 +179,8 @@ pub(crate) struct Typed {
     command: String,
     contexts: Option<PathBuf>,
     principal: Option<String>,
+    /// The site, if a centre's officer acts, whether typed or from the environment.
+    centre: Option<String>,
 }
 
 impl Typed {
@@ -192,12 +194,12 @@ impl Typed {
         }
         let typed = |id| innermost.value_source(id) == Some(ValueSource::CommandLine);
         let value = |id| innermost.get_one::<PathBuf>(id).cloned();
+        let principal = innermost.try_get_one::<String>("principal").ok().flatten();
         Self {
+            centre: principal.and_then(|it| centre_of(it)).map(str::to_owned),
             command: words.join(" "),
             contexts: typed("contexts").then(|| value("contexts")).flatten(),
-            principal: typed("principal")
-                .then(|| innermost.get_one::<String>("principal").cloned())
-                .flatten(),
+            principal: principal.filter(|_| typed("principal")).cloned(),
         }
     }
 
@@ -205,7 +207,7 @@ impl Typed {
     pub(crate) fn complete(&self, next: &str) -> String {
         let next = next.replace(TYPED, &self.command);
         // At the centre another officer decides.
-        if let Some(site) = self.principal.as_deref().and_then(centre_of)
+        if let Some(site) = &self.centre
             && next == BY_CENTRE
         {
             return format!("banyan --as reviewer@{site} ...");

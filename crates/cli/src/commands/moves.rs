@@ -293,6 +293,8 @@ fn describe(request: &v1::Move, units: &Named) -> String {
     for (one, mover) in it.movers.into_iter().zip(&request.movers) {
         let state = if mover.taken_back {
             "taken back"
+        } else if mover.state() == v1::MoverState::Moved {
+            "residence or declared absence has changed"
         } else {
             one.state.as_str()
         };

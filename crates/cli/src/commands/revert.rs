@@ -15,6 +15,8 @@ use crate::input::{Faults, whose};
 use crate::output::note;
 use crate::session::{Session, Usual};
 
+const PART: &str = "banyan duplicate part --help";
+
 #[derive(Debug, Args)]
 pub(crate) struct Revert {
     /// Personal identification number, also of a voided record; `-` reads it from standard input
@@ -77,6 +79,15 @@ impl Revert {
         if let Some(v1::outcome::Result::Rejected(rejected)) = &outcome.result {
             let annuls_death = event == Some(CommandName::RecordDeath) && date.is_none();
             let decides = !(self.request || self.withdraw);
+            let is_final = Cause::of("revert", &RevertRule::NotReversible).reason;
+            if event == Some(CommandName::MergeRecords)
+                && rejected.causes.iter().any(|it| it.reason == is_final)
+            {
+                return Err(Failure {
+                    next: vec![PART.to_owned()],
+                    ..Failure::rejected(rejected)
+                });
+            }
             let requestable = event.filter(|it| decides && takes_requests(*it));
             return Err(dependent(rejected, &versions, annuls_death)
                 .unwrap_or_else(|| explain(rejected, requestable)));
@@ -135,6 +146,14 @@ fn dependent(
     let newest = versions.last()?;
     let whose = match newest.links.iter().rfind(|it| it.person_id == person) {
         _ if newest.person_id == person => "this person".to_owned(),
+        Some(link)
+            if link
+                .ended
+                .iter()
+                .any(|it| it.how() == v1::LinkEnding::Moved) =>
+        {
+            "a relative whose record was merged or parted".to_owned()
+        }
         Some(link) => format!(
             "the relative whom `person get` shows as \"{}\"",
             crate::record::linked(link).0
@@ -143,6 +162,10 @@ fn dependent(
     };
     let mut advice = format!("The later entry is in the history of {whose}.");
     let mut next = vec!["banyan person history PIN".to_owned()];
+    if entry.arguments.get(2).map(String::as_str) == Some(CommandName::MergeRecords.label()) {
+        advice += " Part the records, take the event back, and merge them again.";
+        next.push(PART.to_owned());
+    }
     if annuls_death {
         advice += " If it is right and the person lives, `death annul` lets it stand.";
         next.push("banyan death annul --help".to_owned());
@@ -185,6 +208,11 @@ fn explain(rejected: &v1::Rejected, event: Option<CommandName>) -> Failure {
         (
             "The open request awaits another officer, who repeats it without --request. To replace it, first use --withdraw.",
             "banyan person history PIN",
+        )
+    } else if has(Cause::of("revert", &RevertRule::Merged)) {
+        (
+            "`person get` shows the kept record's PIN. After a parting, each PIN has its own history again.",
+            PART,
         )
     } else if needs_another {
         (
