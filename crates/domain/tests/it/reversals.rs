@@ -235,6 +235,83 @@ fn a_parting_gives_events_to_their_pin_or_to_an_officer() {
     assert!(!has_task(&registry, TaskKind::EventsToAssign));
 }
 
+/// `$man` is the closed record, with a wife and a household.
+fn merged_into_twin(before: &str, during: &str) -> Registry {
+    story(&format!(
+        "RegisterPerson; pin: $twin; name: Tạ Văn Giáp; born: 1960-02-01; sex: MALE
+        {before}
+        ReportDuplicate; pin: $twin; with: $man
+        MergeRecords; pin: $twin; with: $man; as: centre named merger
+        {during}
+        PartRecords; pin: $twin; with: $man; $second"
+    ))
+}
+
+const NOTHING: &str = "CorrectPerson; pin: $other; called: Tí";
+
+#[test]
+fn a_parting_hands_over_a_death_that_later_events_depend_on() {
+    let head = "ChangeHead; pin: $wife; on: 2026-02-01";
+    let remarriage = "RegisterMarriage; pin: $wife; with: $other; on: 2026-06-01";
+    for later in [head, remarriage, &format!("{head}\n{remarriage}")] {
+        let death = "RecordDeath; pin: $man; died: DECEASED 2026-01-10";
+        let registry = merged_into_twin(NOTHING, &format!("{death}\n{later}"));
+        let [man, wife, twin] = [1, 2, 4].map(|it| record(&registry, it));
+        assert!(man.death.is_some() && twin.death.is_none(), "{later}");
+        let home = wife.residence.unwrap().household().unwrap();
+        let heads = registry.view.household(home).unwrap().unwrap().head() == Some(wife.person);
+        let spouses = wife.links.iter().filter(|it| it.holds()).count();
+        assert_eq!(
+            (heads, spouses == 1),
+            (later.contains(head), later.contains(remarriage))
+        );
+    }
+}
+
+#[test]
+fn a_divorce_can_be_amended_after_a_remarriage_and_a_parting() {
+    for pair in ["pin: $wife; with: $other", "pin: $twin; with: 040163700206"] {
+        let mut registry = merged_into_twin(
+            "RegisterPerson; pin: 040163700206; name: Lê Thị Mậu; born: 1963-03-02",
+            &format!(
+                "EndMarriage; pin: $twin; with: $wife; on: 2026-02-01
+                RegisterMarriage; {pair}; on: 2026-06-01"
+            ),
+        );
+        enter(
+            &mut registry,
+            "RevertEvent; pin: $man; event: EndMarriage; on: 2026-03-01; document: COURT_DECISION 1",
+        );
+    }
+}
+
+#[test]
+fn a_parting_hands_over_the_end_of_a_stay() {
+    let registry = merged_into_twin(
+        "RegisterStay; pin: $man; place: 01/001/00004; from: 2026-10-01; until: 2027-10-01",
+        "CorrectPerson; pin: $man; called: Tí\nEndStay; pin: $man",
+    );
+    let [man, twin] = [1, 4].map(|it| record(&registry, it).data);
+    assert!(man.temporary_residence.is_none() && twin.temporary_residence.is_none());
+    assert!(man.other_name.is_some() && twin.other_name.is_none());
+}
+
+#[test]
+fn a_member_keeps_their_relation_when_a_parted_move_is_taken_back() {
+    let mut registry = merged_into_twin(
+        "RegisterHousehold; pin: $man; members: $wife SPOUSE, $other CO_TENANT; place: 40/412/16666",
+        "RegisterHousehold; pin: $twin; members: $other CO_TENANT; place: 40/412/16669",
+    );
+    enter(
+        &mut registry,
+        "RevertEvent; pin: $twin; event: RegisterHousehold",
+    );
+    let home = record(&registry, 1).residence.unwrap().household().unwrap();
+    let members = registry.view.household(home).unwrap().unwrap().members;
+    let seat = members.iter().find(|it| it.person == PersonId(3)).unwrap();
+    assert_eq!(seat.to_head.relation(), banyan_domain::Relation::CoTenant);
+}
+
 #[test]
 fn a_parting_hands_over_a_change_of_head() {
     let registry = story(

@@ -1,7 +1,8 @@
 //! Parts two merged records, and gives each later event to the PIN that it was entered under.
 //!
-//! The other person's events are taken back, the records are parted, and the events are entered
-//! again with their own documents and authors. Whatever stays with the kept record gives a task.
+//! The other person's events and those that depend on them are taken back, the records are parted,
+//! and the events are entered again with their own documents and authors. Whatever stays with the
+//! kept record gives a task.
 
 use std::sync::Arc;
 
@@ -15,9 +16,10 @@ use crate::apply::{correction, death, duplicate, families, link, residence, stay
 use crate::internal::EventEffect;
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    Envelope, FIELDS, Finding, FindingCode, JoinHousehold, Mutation, NewMember, OverlayView,
-    PersonField, PersonId, PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection,
-    RevertEvent, RevertRule, RevertStep, VersionNumber, View, ViewFault,
+    EndStay, EntryRef, Envelope, FIELDS, Finding, FindingCode, JoinHousehold, Mutation, NewMember,
+    OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
+    RegisterHousehold, Rejection, RevertEvent, RevertRule, RevertStep, VersionNumber, View,
+    ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
@@ -167,6 +169,9 @@ fn flag(change: &mut Change, needs_officer: bool) {
     }
 }
 
+/// A hand-over stops following dependent events once it has taken back this many.
+const DEPENDENTS_MAX: usize = 16;
+
 /// The view is dynamic so that the rules are not compiled a second time for each store.
 type Overlay<'a> = OverlayView<'a, dyn View + 'a>;
 
@@ -190,19 +195,10 @@ impl<'a> Steps<'a> {
     ) -> Result<Change, Stop> {
         let (head, mut read) = (&self.outer.envelope.head, Vec::new());
         for &number in events {
-            let command = RevertEvent::new(
-                RevertStep::Revert,
-                parting.pin.into(),
-                number,
-                parting.reason.clone(),
-            );
-            self.run(head, Command::RevertEvent(Box::new(command)), |work| {
-                let mut event = Event::read(work, kept, number)?;
-                let under = &mut event.parties[0].made.revision.entered_under;
-                *under = under.or(closed);
-                read.push(event);
-                amend(work, Event::read(work, kept, number)?, None)
-            })?;
+            let mut event = self.take_back(parting, (kept, number), &mut read, 0)?;
+            let under = &mut event.parties[0].made.revision.entered_under;
+            *under = under.or(closed);
+            read.push(event);
         }
         let parting = Duplicate {
             expected: None,
@@ -230,6 +226,7 @@ impl<'a> Steps<'a> {
                     Command::EndLink(it) => link::end(work, it),
                     Command::CorrectPerson(it) => correction::decide(work, it),
                     Command::RegisterStay(it) => stay::register(work, it),
+                    Command::EndStay(it) => stay::end(work, it),
                     Command::RegisterHousehold(it) => residence::register(work, it),
                     Command::JoinHousehold(it) => residence::join(work, it),
                     Command::EndResidence(it) => residence::end(work, it),
@@ -242,6 +239,39 @@ impl<'a> Steps<'a> {
             self.mutations,
             self.outer.counters,
         ))
+    }
+
+    /// Takes an event back and returns it. Later events that depend on it, such as a widow's
+    /// remarriage, are taken back first and added to `read`.
+    fn take_back(
+        &mut self,
+        parting: &Duplicate,
+        (person, number): (PersonId, VersionNumber),
+        read: &mut Vec<Event>,
+        depth: usize,
+    ) -> Result<Event, Stop> {
+        let (head, whose) = (&self.outer.envelope.head, PersonRef::Record(person));
+        let command = RevertEvent::new(RevertStep::Revert, whose, number, parting.reason.clone());
+        let command = Command::RevertEvent(Box::new(command));
+        loop {
+            let event = Event::read(&self.work(self.outer.envelope), person, number)?;
+            let result = self.run(head, command.clone(), |work| {
+                amend(work, Event::read(work, person, number)?, None)
+            });
+            match result {
+                Err(Stop::Refused(Rejection::RevertRefused {
+                    rule: RevertRule::HasDependent,
+                    entry:
+                        Some(EntryRef::Event {
+                            person, version, ..
+                        }),
+                })) if read.len() + depth < DEPENDENTS_MAX => {
+                    let later = self.take_back(parting, (person, version), read, depth + 1)?;
+                    read.push(later);
+                }
+                result => return result.map(|_| event),
+            }
+        }
     }
 
     fn work<'b>(&'b self, envelope: &'b Envelope) -> Work<'b, Overlay<'a>> {
@@ -325,6 +355,13 @@ fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Comma
         }
         EventEffect::Fields if let Some(stay) = fields::stay_begun(party) => {
             Some(Command::RegisterStay(Box::new(stay)))
+        }
+        EventEffect::Fields
+            if let name @ (CommandName::EndStay | CommandName::EndAbsence) =
+                party.made.provenance.command =>
+        {
+            let absence = name == CommandName::EndAbsence;
+            Some(Command::EndStay(Box::new(EndStay { pin, absence })))
         }
         EventEffect::Fields
             if matches!(

@@ -15,7 +15,7 @@ use crate::persons::timeline::Item;
 use crate::values::address::streets_agree;
 use crate::{
     CalendarDate, EventKind, HouseholdId, HouseholdVersion, Member, PersonField as Field,
-    PersonVersion, Rejection, RelationToHead, Residence, RevertRule, View,
+    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule, View,
 };
 
 fn refused(rule: Rule) -> Stop {
@@ -160,9 +160,19 @@ pub(super) fn reseat<V: View>(
             .transpose()
     };
     let (old_head, new_head) = (head(&then)?, head(now)?);
+    // A parting may have given the household back to the record that a merge had closed.
+    let old_links = old_head
+        .map(|it| work.record(it))
+        .transpose()?
+        .map(|it| it.links);
+    let is_same_head = new_head == old_head
+        || old_links
+            .iter()
+            .flatten()
+            .any(|it| it.tie == RelationshipRole::ClosedRecord && Some(it.person) == new_head);
     if seat.to_head == RelationToHead::HEAD && now.head().is_some() && !seat.gone {
         (seat.to_head, seat.entered) = (RelationToHead::former_head(), None);
-    } else if seat.to_head != RelationToHead::HEAD && new_head.is_some() && new_head != old_head {
+    } else if seat.to_head != RelationToHead::HEAD && new_head.is_some() && !is_same_head {
         (seat.to_head, seat.entered) = (RelationToHead::member(), None);
     }
     // The household's address may have been corrected since. A former spouse does not follow.
