@@ -309,9 +309,10 @@ impl<V: View> Case<'_, V> {
     /// Whether the child or ward has nobody of that kind yet, or one who was married to the other person then.
     fn is_alone_or_couple(&self, tie: RelationshipRole) -> bool {
         let day = self.command.date;
+        // The new link has no end yet, so it also overlaps one that began after its day.
         let ends_later = |link: &Link| {
             self.work.has(Feature::CareByDate)
-                && link.held_on(day)
+                && !link.is_void()
                 && link.ended.iter().any(|end| end.date.certainly_after(day))
         };
         let links = self.one.links.iter();

@@ -149,7 +149,7 @@ features! {
     JoinsAfterFounding: RELEASE_0_4, Enabled;
     /// A move request lapses if the stay that spared a confirmation changes its commune.
     ExemptionByCommune: RELEASE_0_4, Enabled;
-    /// A guardianship or adoption cannot be backdated into one that has since ended.
+    /// A guardianship or adoption cannot begin before another one has ended.
     CareByDate: RELEASE_0_4, Enabled;
 }
 
