@@ -54,7 +54,11 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decide
         return Ok(Err(rejection));
     }
     let Some(other) = other(work, command, &kept)? else {
-        return Ok(Err(Rejection::OtherPersonNotFound));
+        let is_parting = command.step == DuplicateStep::Part && work.has(Feature::Reversals);
+        return Ok(Err(match is_parting {
+            true => Rejection::NotLinked,
+            false => Rejection::OtherPersonNotFound,
+        }));
     };
     if let Err(rejection) = allowed(&other) {
         return Ok(Err(rejection));

@@ -80,7 +80,9 @@ impl MergeObstacle {
             Self::Links => {
                 "they record different endings for the same marriage or other relationship"
             }
-            Self::MergedLater => "a later merge of these persons must be undone first",
+            Self::MergedLater => {
+                "a later merge, into the kept record or of a relative of the closed one, must be undone first"
+            }
             Self::KinTwice => "they have conflicting relationships to the same person",
             Self::Officer => "the record to be closed names an officer",
             Self::OtherChanged => "the other record has changed since it was read",

@@ -266,7 +266,7 @@ codes! {
         => "Check both records; the error page lists every rule and its legal source.";
     NotLinked 323 "BNY-0323" "NOT_LINKED" Rejection FailedPrecondition 409
         "the two persons do not have this relationship"
-        => "Check whether the relationship has already ended; if it is not on record, register it from its certificate first.";
+        => "Check the order of the PINs, and whether the relationship or merge has ended. If a relationship is not on record, register it from its certificate first.";
     LinksFull 324 "BNY-0324" "LINKS_FULL" Rejection FailedPrecondition 409
         "a record has reached the limit of 200 links"
         => "Notify the centre; a valid record should not have this many links.";
