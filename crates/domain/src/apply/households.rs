@@ -75,6 +75,29 @@ impl Households {
         Ok(())
     }
 
+    /// Gives a closed record the relation to the head that the kept record had in its place.
+    pub(super) fn pass_relation<V: View>(
+        &mut self,
+        work: &Work<'_, V>,
+        kept: &PersonVersion,
+        closed: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let Some(id) = closed
+            .household()
+            .filter(|it| kept.household() == Some(*it))
+        else {
+            return Ok(());
+        };
+        let members = &mut self.of(work, id)?.members;
+        let place = |of: &PersonVersion| members.iter().position(|it| it.person == of.person);
+        if let Some((from, to)) = place(kept).zip(place(closed))
+            && members[from].entered() != members[to].entered()
+        {
+            (members[to].to_head, members[to].entered) = (members[from].entered().clone(), None);
+        }
+        Ok(())
+    }
+
     /// Adds a person to the household that their record names.
     pub(super) fn enter<V: View>(
         &mut self,

@@ -313,6 +313,9 @@ pub(super) fn restore<V: View>(
     let (is_derived, returns) = (filling.is_derived, filling.holds_home(kept));
     filling.undo(kept, ours, returns);
     if returns {
+        if is_derived && before.household() != closed.household() {
+            households.pass_relation(work, kept, closed)?;
+        }
         households.leave(work, kept)?;
     }
     // The seat from the record's own form. Level 3 matches the form again if it is taken.
@@ -364,11 +367,17 @@ impl Filling {
     /// Whether a later version still has a home that the merge gave it.
     pub(super) fn holds_home(&self, kept: &PersonVersion) -> bool {
         let Self { before, then, .. } = self;
-        let took_home = self.is_derived && before.household() != then.household()
+        let took_seat = self.is_derived && before.household() != then.household();
+        let took_home = took_seat
             || !is_same(before, then, &HOME)
             || before.official_residence() != then.official_residence();
+        // An appointment rewrites the members' forms, and their address follows the head's.
+        let has_seat = took_seat
+            && then
+                .household()
+                .is_some_and(|it| kept.household() == Some(it));
         took_home
-            && is_same(kept, then, &HOME)
+            && (has_seat || is_same(kept, then, &HOME))
             && kept.official_residence() == then.official_residence()
     }
 
@@ -378,12 +387,20 @@ impl Filling {
         let Self { before, then, .. } = self;
         let is_filled =
             |fields: &[PersonField]| is_same(kept, then, fields) && !is_same(before, then, fields);
+        let is_at_home =
+            |it: &PersonVersion| it.data.current_residence == it.data.permanent_residence;
         if returns {
             ours.residence = before.official_residence();
         }
         for item in Item::all() {
             let is_restored = match item {
                 Item::Field(field) if HOME.contains(&field) => returns,
+                // It has followed a correction of the other person's address.
+                Item::Field(PersonField::CurrentResidence)
+                    if returns && self.is_derived && is_at_home(kept) && is_at_home(then) =>
+                {
+                    before.data.current_residence != then.data.current_residence
+                }
                 Item::Field(field) if MARRIAGE.contains(&field) => is_filled(&MARRIAGE),
                 Item::Mobile | Item::Email if !self.is_derived => {
                     is_filled(&[PersonField::Contact])

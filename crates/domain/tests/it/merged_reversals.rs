@@ -1,15 +1,16 @@
-//! Taking back an event equals never entering it, wherever a merge and a parting fall.
+//! Taking back an event equals never entering it, wherever a merge and a parting fall. Parting two
+//! records equals never merging them.
 //!
 //! The random histories merge records that mostly agree. Here the two differ in every value.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::internal::{Past, has_drifted};
 use banyan_domain::{
-    CalendarDate, CommandName, FIELDS, PersonId, PersonVersion, Timestamp, View as _,
+    CalendarDate, CommandName, FIELDS, PersonId, PersonVersion, TaskKind, Timestamp, View as _,
 };
 
-use crate::reversals::enter;
+use crate::reversals::{enter, has_task, with_pins};
 use crate::story::{Registry, standing};
 use crate::words::{Given, fields};
 
@@ -47,6 +48,36 @@ const EVENTS: [&str; 9] = [
     "ChangeHead; pin: $man; members: $wife SPOUSE; on: 2020-01-01",
 ];
 
+/// The closed record's forms with relatives, and its later events.
+const FAMILIES: [&str; 4] = [
+    "lives-at: 40/412/16666; household: HK1002 HEAD",
+    "lives-at: 40/412/16672; household: HK1003 SIBLING; head: Hồ Văn Bính $other",
+    "called: Tí\nRegisterMarriage; pin: $twin; with: $wife; on: 2010-01-01
+    RegisterHousehold; pin: $twin; members: $wife SPOUSE; place: 40/412/16666; on: 2010-01-01",
+    "called: Tí\nJoinHousehold; pin: $twin; with: $other; relation: CO_TENANT; on: 2010-01-01",
+];
+/// Events of the closed record's person and of their relatives.
+const THEIR_EVENTS: [&str; 18] = [
+    "CorrectPerson; pin: $twin; called: Tèo",
+    "CorrectPerson; pin: $twin; lives-at: 40/412/16675; religion: 01",
+    "CorrectPerson; pin: $other; lives-at: 40/412/16678",
+    "RegisterHousehold; pin: $twin; place: 40/412/16669; on: $day",
+    "RegisterHousehold; pin: $wife; place: 40/412/16669; on: $day",
+    "RegisterHousehold; pin: $other; members: $twin CO_TENANT; place: 40/412/16669; on: $day",
+    "JoinHousehold; pin: $twin; with: $other; relation: CO_TENANT; on: $day",
+    "JoinHousehold; pin: $other; with: $wife; relation: CO_TENANT; on: $day",
+    "JoinHousehold; pin: $other; with: $twin; relation: CO_TENANT; on: $day",
+    "ChangeHead; pin: $wife; members: $twin SPOUSE; on: $day",
+    "ChangeHead; pin: $twin; members: $other CO_TENANT; on: $day",
+    "ChangeHead; pin: $other; members: $twin CO_TENANT; on: $day",
+    "ChangeHead; pin: $other; members: $twin CO_TENANT, $wife CO_TENANT; on: $day",
+    "RegisterMarriage; pin: $twin; with: $wife; on: $day",
+    "EndMarriage; pin: $wife; with: $twin; on: $day",
+    "RecordDeath; pin: $twin; died: DECEASED $day",
+    "RecordDeath; pin: $wife; died: DECEASED $day",
+    "RecordDeath; pin: $other; died: DECEASED $day",
+];
+
 fn then(registry: &Registry, lines: &str) -> Registry {
     let mut registry = registry.clone();
     enter(&mut registry, lines);
@@ -54,7 +85,7 @@ fn then(registry: &Registry, lines: &str) -> Registry {
 }
 
 fn attempt(registry: &Registry, line: &str) -> Result<Registry, String> {
-    let line = line.replace("$man", KEPT).replace("$wife", "040162700202");
+    let line = with_pins(line);
     let mut registry = registry.clone();
     let (time, envelope) = registry.next(&Given(&fields(&line)));
     let result = registry.decide(time, &envelope).outcome.result;
@@ -97,7 +128,8 @@ fn as_advised(merged: &Registry, mistake: &PersonVersion) -> Result<Registry, St
 /// Returns what differs between two registries, today or on a past day.
 fn differences(one: &Registry, other: &Registry) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    for person in [1, 2, 3].map(PersonId) {
+    let exists = |it: &PersonId| one.view.version(*it).unwrap().is_some();
+    for person in (1..).map(PersonId).take_while(exists) {
         for day in ["2015-01-01", "2022-01-01", "today"] {
             let [one, other] = [one, other].map(|it| {
                 let (view, known_at) = (&it.view, Timestamp(i64::MAX));
@@ -112,12 +144,17 @@ fn differences(one: &Registry, other: &Registry) -> BTreeSet<String> {
                     past.person(person).unwrap().unwrap()
                 });
                 let household = record.residence.and_then(|it| it.household());
-                let head = household.and_then(|id| view.household(id).unwrap().unwrap().head());
-                (record, household, head)
+                // A household that is entered again gets a new number, so compare its members.
+                let seats = household.map(|id| {
+                    let members = view.household(id).unwrap().unwrap().members;
+                    let living = members.into_iter().filter(|it| !it.gone);
+                    BTreeMap::from_iter(living.map(|it| (it.person, it.to_head)))
+                });
+                (record, seats)
             });
             let differs = |field| one.0.data.value(field) != other.0.data.value(field);
             let fields = FIELDS.iter().filter(|it| differs(it.field));
-            let home = ((one.1, one.2) != (other.1, other.2)).then_some("seat");
+            let home = (one.1 != other.1).then_some("seat");
             let names = fields.map(|it| it.name).chain(home);
             found.extend(
                 names
@@ -175,4 +212,65 @@ fn a_reversal_leaves_no_trace_around_a_merge() {
     let names = EVENTS.map(|it| it.split(';').next().unwrap());
     let is_reverted = |name: &str| reverted.iter().any(|it: &CommandName| it.label() == name);
     assert!(names.into_iter().all(is_reverted), "{reverted:?}");
+}
+
+#[test]
+fn a_parting_leaves_no_trace_of_the_merge() {
+    let (mut broken, mut compared) = (Vec::new(), BTreeSet::new());
+    for (ours, (at, theirs)) in OURS
+        .iter()
+        .flat_map(|it| FAMILIES.iter().enumerate().map(move |other| (it, other)))
+    {
+        let wife = match at {
+            0 => "lives-at: 40/412/16666; household: HK1002 SPOUSE; head: Tạ Văn Giáp $twin",
+            _ => "status: NEVER_MARRIED",
+        };
+        let (form, events) = theirs.split_once('\n').unwrap_or((theirs, ""));
+        let forms = format!(
+            "RegisterPerson; pin: $wife; name: Lê Thị Ất; born: 1962-03-02; {wife}
+            RegisterPerson; pin: $man; {PERSON}; {ours}
+            RegisterPerson; pin: $twin; {PERSON}; {form}
+            RegisterPerson; pin: $other; name: Hồ Văn Bính; born: 1961-02-01; sex: MALE; lives-at: 40/412/16672; household: HK1003 HEAD
+            {events}"
+        );
+        let start = then(&Registry::default(), forms.trim());
+        let merged = then(&start, MERGE);
+        let after = |registry: &Registry, lines: &[&String]| {
+            let mut lines = lines.iter();
+            lines.try_fold(registry.clone(), |it, line| attempt(&it, line).ok())
+        };
+        let [firsts, seconds] =
+            ["2020-01-01", "2024-01-01"].map(|day| THEIR_EVENTS.map(|it| it.replace("$day", day)));
+        let pairs = firsts
+            .iter()
+            .flat_map(|it| seconds.iter().map(move |other| vec![it, other]));
+        for mut lines in firsts.iter().map(|it| vec![it]).chain(pairs) {
+            let Some((apart, merged)) = after(&start, &lines).zip(after(&merged, &lines)) else {
+                continue;
+            };
+            let parted = then(&merged, PART);
+            let mut found = differences(&parted, &apart);
+            let task = has_task(&parted, TaskKind::EventsToAssign);
+            let events = format!("{lines:?}");
+            compared.extend(lines.iter().map(|it| it.replace("2024", "2020")));
+            // The closed record's events are entered again, after those of the relatives.
+            lines.reverse();
+            if let Some(reordered) = after(&start, &lines).filter(|_| !found.is_empty()) {
+                found = &found & &differences(&parted, &reordered);
+            }
+            // On a past day the seat must be right, but the form may have its later words.
+            found.retain(|it| !it.starts_with("household") || it.ends_with("today"));
+            // A newcomer's host is unknown, and a move needs a living head. An officer decides.
+            let is_limit = |it: &&String| {
+                it.starts_with("JoinHousehold; pin: $other")
+                    || it.starts_with("RecordDeath; pin: $other")
+            };
+            let is_assigned = task && lines.iter().any(is_limit);
+            if !found.is_empty() && !is_assigned {
+                broken.push(format!("{ours} | {at} | {events} | task {task}: {found:?}"));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    assert_eq!(compared.len(), THEIR_EVENTS.len());
 }

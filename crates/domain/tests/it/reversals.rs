@@ -16,14 +16,18 @@ const PINS: [(&str, &str); 4] = [
 const MAN: &str = "name: Tạ Văn Giáp; born: 1960-02-01; sex: MALE; lives-at: 40/412/16663";
 const SECOND: &str = "as: centre named second@central";
 
+/// Replaces the words that stand for PINs, the man's form and the second officer.
+pub(crate) fn with_pins(lines: &str) -> String {
+    PINS.iter().fold(
+        lines.replace("$second", SECOND).replace("$form", MAN),
+        |text, (word, pin)| text.replace(word, pin),
+    )
+}
+
 /// Applies each line. One that ends in ` => TEXT` must be refused with that text.
 #[track_caller]
 pub(crate) fn enter(registry: &mut Registry, lines: &str) {
-    let lines = PINS.iter().fold(
-        lines.replace("$second", SECOND).replace("$form", MAN),
-        |text, (word, pin)| text.replace(word, pin),
-    );
-    for line in lines.lines().map(str::trim) {
+    for line in with_pins(lines).lines().map(str::trim) {
         let (block, refusal) = line.split_once(" => ").unwrap_or((line, "accepted"));
         let (time, envelope) = registry.next(&Given(&fields(block)));
         // The retry must get the same answer.
@@ -49,7 +53,7 @@ fn record(registry: &Registry, person: u64) -> PersonVersion {
     registry.view.version(PersonId(person)).unwrap().unwrap()
 }
 
-fn has_task(registry: &Registry, kind: TaskKind) -> bool {
+pub(crate) fn has_task(registry: &Registry, kind: TaskKind) -> bool {
     registry.view.tasks().iter().any(|it| it.0.kind == kind)
 }
 
@@ -335,6 +339,56 @@ fn a_parting_hands_over_a_change_of_head() {
 }
 
 #[test]
+fn a_parted_person_has_the_relation_that_a_new_head_entered() {
+    let join = "JoinHousehold; pin: $other; with: $man; relation: CO_TENANT; on: 2026-01-05";
+    for named in ["$man", "$twin"] {
+        let head = format!("ChangeHead; pin: $other; members: {named} CO_TENANT, $wife CO_TENANT");
+        let registry = merged_into_twin(join, &head);
+        let [man, twin] = [1, 4].map(|it| record(&registry, it));
+        let home = man.residence.unwrap().household().unwrap();
+        let members = registry.view.household(home).unwrap().unwrap().members;
+        let relations = Vec::from_iter(members.iter().map(|it| it.to_head.relation()));
+        use banyan_domain::Relation::{CoTenant, Head};
+        assert_eq!(relations, [CoTenant, CoTenant, Head], "{named}");
+        assert_eq!(man.data.household.as_ref().unwrap().relation(), CoTenant);
+        assert!(twin.residence.is_none() && twin.data.household.is_none());
+    }
+}
+
+#[test]
+fn a_parting_divides_a_correction_of_the_address_and_other_fields() {
+    let mut registry = merged_into_twin(
+        NOTHING,
+        "CorrectPerson; pin: $twin; lives-at: 40/412/16669; called: Tèo",
+    );
+    let [man, wife, twin] = [1, 2, 4].map(|it| record(&registry, it));
+    assert!(twin.residence.is_none() && twin.data.permanent_residence.is_empty());
+    assert!(twin.data.other_name.is_some() && man.data.other_name.is_none());
+    for it in [&man, &wife] {
+        let ward = it.data.permanent_residence.ward.unwrap();
+        assert_eq!(ward.to_string(), "16669");
+    }
+    enter(
+        &mut registry,
+        "RevertEvent; pin: $twin; event: CorrectPerson\nRevertEvent; pin: $man; event: CorrectPerson",
+    );
+    assert!(record(&registry, 4).data.other_name.is_none());
+    let ward = record(&registry, 2).data.permanent_residence.ward.unwrap();
+    assert_eq!(ward.to_string(), "16663");
+}
+
+#[test]
+fn only_merged_records_are_parted() {
+    let mut registry =
+        merged_into_twin(NOTHING, "PartRecords; pin: $man; with: $twin => NOT_LINKED");
+    enter(
+        &mut registry,
+        "PartRecords; pin: $twin; with: $man => NOT_LINKED
+        PartRecords; pin: $man; with: $other => NOT_LINKED",
+    );
+}
+
+#[test]
 fn a_version_number_under_a_merged_pin_never_reaches_the_other_record() {
     let registry = story(
         "RegisterPerson; pin: $twin; $form
@@ -407,7 +461,9 @@ fn a_guardianship_cannot_begin_during_another_one() {
         AppointGuardian; pin: 040215700205; with: $man; on: 2020-01-01
         EndGuardianship; pin: 040215700205; with: $man; on: 2021-12-01
         AppointGuardian; pin: 040215700205; with: $other; on: 2021-01-01 => one guardian
+        AppointGuardian; pin: 040215700205; with: $other; on: 2019-01-01 => one guardian
         AppointGuardian; pin: 040215700205; with: $other; on: 2022-01-01
+        RevertEvent; pin: 040215700205; event: AppointGuardian; on: 2019-01-01 => one guardian
         RevertEvent; pin: 040215700205; event: AppointGuardian; on: 2021-01-01 => one guardian
         RevertEvent; pin: 040215700205; event: AppointGuardian; on: 2021-12-01",
     );

@@ -100,7 +100,10 @@ impl<V: View> Family<'_, V> {
                 self.withdraw_remarriage();
             }
             Command::RegisterHousehold(it) if it.place.is_none() => self.enter_appointment()?,
-            Command::Duplicate(it) if it.step == DuplicateStep::Part => self.release_parted()?,
+            Command::Duplicate(it) if it.step == DuplicateStep::Part => {
+                self.restate_parted()?;
+                self.release_parted()?;
+            }
             Command::CorrectPerson(_) => return self.enter_correction(asked),
             _ if self.change.reverts(crate::CommandName::ChangeHead) => self.restate_members()?,
             _ => {}

@@ -11,9 +11,9 @@ use crate::apply::work::history;
 use crate::persons::entered::Listed;
 use crate::values::address::streets_agree;
 use crate::{
-    EventKind, FindingCode, Household, HouseholdId, HouseholdVersion, MaritalStatus, Member,
-    PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson, Relation, RelationToHead,
-    RelationshipRole as Role, View, ViewFault,
+    Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,
+    MaritalStatus, Member, PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson,
+    Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
 };
 
 pub(super) const RELATION: &str = "household.relation";
@@ -209,6 +209,20 @@ impl<V: View> Family<'_, V> {
         let stays = !self.after(kept).is_voided() && self.referred(named, [kept])?.is_some();
         if !stays && self.unlist(at, head) {
             self.after_mut(at).entered_mut().is_list_read = false;
+        }
+        Ok(())
+    }
+
+    /// Restates the parted record's form if it was rewritten while the kept record held it.
+    pub(super) fn restate_parted(&mut self) -> Result<(), ViewFault> {
+        let home = self.after(1).household();
+        let kept = self.change.records[0].before.as_ref();
+        if let Some(kept) = kept.filter(|it| it.household() == home)
+            && self.after(0).household() != home
+            && self.after(1).has_residence_from_form()
+            && super::opened(self.work, kept)?.data.household != self.after(1).data.household
+        {
+            self.restate(1)?;
         }
         Ok(())
     }
@@ -601,7 +615,7 @@ impl<V: View> Family<'_, V> {
             if before.any(|it| it.data.household == data.household) {
                 show!(data.household = self.open[at].shown.household.clone());
             }
-            return Ok(());
+            return self.show_parted(at, data);
         }
         let head = self.head_of(at)?.map(|it| self.stage(it)).transpose()?;
         let entered = member.entered().clone();
@@ -649,6 +663,42 @@ impl<V: View> Family<'_, V> {
             None => None,
         };
         self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
+        show!(data.household = household);
+        Ok(())
+    }
+
+    /// Names the parted person, not the kept one, in the household of a member who has died.
+    fn show_parted(&mut self, at: At, data: &mut Arc<PersonData>) -> Result<(), ViewFault> {
+        let command = &self.work.envelope.command;
+        let home = self.after(at).household();
+        if !matches!(command, Command::Duplicate(it) if it.step == DuplicateStep::Part)
+            || self.after(1).household() != home
+            || self.after(0).household() == home
+        {
+            return Ok(());
+        }
+        // The merge may have left the household without its head.
+        let has_head = self.head_of(at)? == Some(self.after(1).person);
+        let form = self.after(at).data.household.as_ref();
+        let is_named = self
+            .referred(form.and_then(Household::head), [1])?
+            .is_some();
+        let form = form.filter(|_| has_head && is_named);
+        let Some(stated) = data.household.as_ref().or(form) else {
+            return Ok(());
+        };
+        let [kept, closed] = [0, 1].map(|at| self.after(at));
+        let parted = |named: &RelatedPerson| match named.pin == kept.pin {
+            true => RelatedPerson {
+                pin: closed.pin,
+                name: closed.data.name.clone(),
+                ..named.clone()
+            },
+            false => named.clone(),
+        };
+        let head = stated.head().map(parted);
+        let others = stated.members().iter().map(parted).collect();
+        let household = RelationToHead::stated(stated).in_household(stated.number(), head, others);
         show!(data.household = household);
         Ok(())
     }

@@ -12,7 +12,7 @@ use crate::apply::work::{Work, history};
 use crate::internal::{EventEffect, Standing};
 use crate::persons::timeline::Item;
 use crate::{
-    CalendarDate, CommandName, DeathDate, EventKind, HouseholdId, HouseholdVersion, PersonId,
+    CalendarDate, CommandName, DeathDate, EventKind, HouseholdId, HouseholdVersion, Link, PersonId,
     PersonVersion, Reversal, RevertRule, VersionNumber, View, ViewFault,
 };
 
@@ -179,6 +179,18 @@ impl Event {
             let links = party.made.links.iter().filter(|it| {
                 party.is_own || effect == EventEffect::Void && it.recorded == party.made.version
             });
+            // A parting may divide one correction between the two records. Each share is an event.
+            let is_parted = |link: &&Link| {
+                let end = link
+                    .ended
+                    .as_ref()
+                    .and_then(|it| party.version(it.recorded));
+                end.is_some_and(|it| {
+                    it.provenance.command == CommandName::PartRecords
+                        && it.provenance.position == made.provenance.position
+                })
+            };
+            let links = links.filter(|it| effect != EventEffect::Fields || !is_parted(it));
             let mut others = Vec::from_iter(links.map(|it| it.person));
             for id in [&party.before, &party.made]
                 .into_iter()

@@ -4,6 +4,7 @@
 //! and the events are entered again with their own documents and authors. Whatever stays with the
 //! kept record gives a task.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::event::{Event, HouseholdPast, Party, standing};
@@ -14,12 +15,13 @@ use crate::apply::merged_links::moved_by_closing;
 use crate::apply::work::{Decided, Work, history};
 use crate::apply::{correction, death, duplicate, families, link, residence, stay};
 use crate::internal::EventEffect;
+use crate::persons::timeline::Item;
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    EndStay, EntryRef, Envelope, FIELDS, Finding, FindingCode, JoinHousehold, Mutation, NewMember,
-    OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
-    RegisterHousehold, Rejection, RevertEvent, RevertRule, RevertStep, VersionNumber, View,
-    ViewFault,
+    EndStay, EntryRef, Envelope, Finding, FindingCode, HouseholdId, JoinHousehold, Mutation,
+    NewMember, OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
+    RegisterHousehold, Rejection, RelationshipRole, RevertEvent, RevertRule, RevertStep,
+    VersionNumber, View, ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
@@ -67,6 +69,7 @@ pub(in crate::apply) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -
         it.version > merged.version && it.provenance.command == CommandName::RegisterBirth
     });
     let is_used = has_birth
+        || has_newcomer(work, &merged)?
         || crate::apply::registers::used_since(work, &versions[0], merged.provenance.time)?;
     let select = |moves: &dyn Fn(&PersonVersion, EventEffect) -> bool| {
         let moved = later.iter().filter(|it| moves(it.0, it.1));
@@ -120,6 +123,20 @@ pub(in crate::apply) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -
     Ok(Ok(plain))
 }
 
+/// Whether somebody joined the kept record's household during the merge. The event does not say
+/// which of the two PINs named the host.
+fn has_newcomer<V: View>(work: &Work<'_, V>, merged: &PersonVersion) -> Result<bool, ViewFault> {
+    let Some(id) = merged.household() else {
+        return Ok(false);
+    };
+    Ok(HouseholdPast::read(work, id, merged)?
+        .later
+        .iter()
+        .any(|(_, it)| {
+            it.person != merged.person && it.provenance.command == CommandName::JoinHousehold
+        }))
+}
+
 /// Whether an event of the kept record is about a link or a household that the merge brought.
 /// Those return to the closed record, so the event must follow, under whichever PIN it was entered.
 fn is_about_closed(
@@ -143,20 +160,19 @@ fn is_about_closed(
         }),
         EventEffect::Head => has_their_seat,
         EventEffect::Fields => {
-            use PersonField::{CurrentResidence, Household, PermanentResidence};
-            let changes = |field| {
-                before(event).is_some_and(|it| it.data.value(field) != event.data.value(field))
-            };
-            let is_of_home =
-                |field| matches!(field, PermanentResidence | CurrentResidence | Household);
-            has_their_seat
-                && changes(PermanentResidence)
-                && FIELDS
-                    .iter()
-                    .all(|it| is_of_home(it.field) || !changes(it.field))
+            let home = &event.data.permanent_residence;
+            has_their_seat && before(event).is_some_and(|it| it.data.permanent_residence != *home)
         }
         _ => false,
     }
+}
+
+const fn is_of_home(item: Item) -> bool {
+    use PersonField::{CurrentResidence, Household, PermanentResidence};
+    matches!(
+        item,
+        Item::Field(PermanentResidence | CurrentResidence | Household)
+    )
 }
 
 fn flag(change: &mut Change, needs_officer: bool) {
@@ -194,9 +210,14 @@ impl<'a> Steps<'a> {
         needs_officer: bool,
     ) -> Result<Change, Stop> {
         let (head, mut read) = (&self.outer.envelope.head, Vec::new());
+        // Of a correction under the kept record's PIN, only the home is the other person's.
+        let mut divided = Vec::new();
         for &number in events {
             let mut event = self.take_back(parting, (kept, number), &mut read, 0)?;
             let under = &mut event.parties[0].made.revision.entered_under;
+            if under.is_none() && event.effect == EventEffect::Fields {
+                divided.push((kept, number));
+            }
             *under = under.or(closed);
             read.push(event);
         }
@@ -209,6 +230,8 @@ impl<'a> Steps<'a> {
             flag(&mut change, needs_officer);
             Ok(change)
         })?;
+        // A household that is founded again has a new number.
+        let mut homes = BTreeMap::new();
         for event in read.iter().rev() {
             let source = event.subject().made.provenance.clone();
             self.author = Some(source.actor);
@@ -217,22 +240,43 @@ impl<'a> Steps<'a> {
                 legal_basis: source.legal_basis,
                 document: source.document,
             };
-            let command = command_of(&self.work(self.outer.envelope), event)?
-                .ok_or(RevertRule::NotReversible)?;
-            self.run(&head, command, |work| {
-                Ok(match &work.envelope.command {
-                    Command::RecordDeath(it) => death::decide(work, it),
-                    Command::LinkPersons(it) => link::make(work, it),
-                    Command::EndLink(it) => link::end(work, it),
-                    Command::CorrectPerson(it) => correction::decide(work, it),
-                    Command::RegisterStay(it) => stay::register(work, it),
-                    Command::EndStay(it) => stay::end(work, it),
-                    Command::RegisterHousehold(it) => residence::register(work, it),
-                    Command::JoinHousehold(it) => residence::join(work, it),
-                    Command::EndResidence(it) => residence::end(work, it),
-                    _ => return Err(RevertRule::NotReversible.into()),
-                }??)
-            })?;
+            let (work, party) = (&self.work(self.outer.envelope), event.subject());
+            let commands = if divided.contains(&(party.made.person, party.made.version)) {
+                let (home, rest): (Vec<_>, Vec<_>) = fields::items(party)
+                    .into_iter()
+                    .partition(|it| is_of_home(*it));
+                let shares = [(closed, home), (party.next.pin, rest)].into_iter();
+                shares
+                    .filter(|it| !it.1.is_empty())
+                    .map(|(pin, items)| {
+                        correction_of(work, party, pin.ok_or(Rejection::PersonNotFound)?, items)
+                    })
+                    .collect::<Result<_, _>>()?
+            } else {
+                vec![command_of(work, event, &homes)?]
+            };
+            for command in commands {
+                self.run(&head, command.ok_or(RevertRule::NotReversible)?, |work| {
+                    Ok(match &work.envelope.command {
+                        Command::RecordDeath(it) => death::decide(work, it),
+                        Command::LinkPersons(it) => link::make(work, it),
+                        Command::EndLink(it) => link::end(work, it),
+                        Command::CorrectPerson(it) => correction::decide(work, it),
+                        Command::RegisterStay(it) => stay::register(work, it),
+                        Command::EndStay(it) => stay::end(work, it),
+                        Command::RegisterHousehold(it) => residence::register(work, it),
+                        Command::JoinHousehold(it) => residence::join(work, it),
+                        Command::EndResidence(it) => residence::end(work, it),
+                        _ => return Err(RevertRule::NotReversible.into()),
+                    }??)
+                })?;
+            }
+            if let (Some(old), Some(pin)) = (party.made.household(), pin_of(party))
+                && event.effect == EventEffect::Residence
+            {
+                let now = self.work(self.outer.envelope).person(&pin)?;
+                homes.extend(now.and_then(|it| it.household()).map(|new| (old, new)));
+            }
         }
         Ok(Change::finished(
             accepted,
@@ -327,7 +371,11 @@ impl<'a> Steps<'a> {
 }
 
 /// Returns the command that enters an event again, under the PINs that it was entered under.
-fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Command>, Stop> {
+fn command_of<V: View>(
+    work: &Work<'_, V>,
+    event: &Event,
+    homes: &BTreeMap<HouseholdId, HouseholdId>,
+) -> Result<Option<Command>, Stop> {
     let party = event.subject();
     let pin = pin_of(party).ok_or(Rejection::PersonNotFound)?;
     let (whose, date) = (pin.into(), party.date().unwrap_or(party.made.day_entered()));
@@ -369,21 +417,7 @@ fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Comma
                 CommandName::CorrectPerson | CommandName::ChangePerson
             ) =>
         {
-            let PersonVersion {
-                version, mut data, ..
-            } = work.person(&pin)?.ok_or(Rejection::PersonNotFound)?;
-            for item in fields::items(party) {
-                item.copy(item.stated_by(&party.made), Arc::make_mut(&mut data));
-            }
-            party.made.provenance.reason.clone().map(|reason| {
-                Command::CorrectPerson(Box::new(CorrectPerson {
-                    whose,
-                    expected_version: version,
-                    since: party.date(),
-                    data,
-                    reason,
-                }))
-            })
+            correction_of(work, party, pin, fields::items(party))?
         }
         EventEffect::Residence => match party.made.household() {
             None => party
@@ -402,7 +436,7 @@ fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Comma
                     })
                 }));
                 let host = work
-                    .household(id)?
+                    .household(*homes.get(&id).unwrap_or(&id))?
                     .head()
                     .map(|it| work.record(it))
                     .transpose()?;
@@ -432,6 +466,30 @@ fn command_of<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Option<Comma
     })
 }
 
+/// Returns the command that enters these items of a correction or a dated change under a PIN.
+fn correction_of<V: View>(
+    work: &Work<'_, V>,
+    party: &Party,
+    pin: Pin,
+    items: Vec<Item>,
+) -> Result<Option<Command>, Stop> {
+    let PersonVersion {
+        version, mut data, ..
+    } = work.person(&pin)?.ok_or(Rejection::PersonNotFound)?;
+    for item in items {
+        item.copy(item.stated_by(&party.made), Arc::make_mut(&mut data));
+    }
+    Ok(party.made.provenance.reason.clone().map(|reason| {
+        Command::CorrectPerson(Box::new(CorrectPerson {
+            whose: pin.into(),
+            expected_version: version,
+            since: party.date(),
+            data,
+            reason,
+        }))
+    }))
+}
+
 /// Returns the command that makes a person the head, with the relations that the event entered.
 fn appointment<V: View>(
     work: &Work<'_, V>,
@@ -442,16 +500,21 @@ fn appointment<V: View>(
     let id = head.made.household().ok_or(RevertRule::NoEvent)?;
     let past = HouseholdPast::read(work, id, &head.made)?;
     let household = past.made.or(past.before).ok_or(RevertRule::NoEvent)?;
+    let home = work.person(&pin)?.and_then(|it| it.household());
     let mut members = Vec::new();
     for member in household
         .living()
         .filter(|it| it.person != head.made.person)
     {
+        // The kept record's place may have gone to the parted one.
+        let mut record = work.record(member.person)?;
+        for tie in record.links.clone() {
+            if tie.tie == RelationshipRole::ClosedRecord && record.household() != home {
+                record = work.record(tie.person)?;
+            }
+        }
         members.push(NewMember {
-            pin: work
-                .record(member.person)?
-                .pin
-                .ok_or(Rejection::PersonNotFound)?,
+            pin: record.pin.ok_or(Rejection::PersonNotFound)?,
             to_head: member.entered().clone(),
         });
     }

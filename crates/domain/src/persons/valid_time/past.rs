@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::true_on;
-use crate::RelationshipRole::{AdoptiveParent, Guardian, Parent, Spouse};
+use crate::RelationshipRole::{AdoptiveParent, ClosedRecord, Guardian, Parent, Spouse};
 use crate::internal::{Feature, Standing};
 use crate::persons::entered::{Words, as_entered, household_number};
 use crate::{
@@ -132,7 +132,8 @@ impl<V: View> Past<'_, V> {
             && let Some(then) = true_on(&self.versions(head, self.known_at)?, self.day)
         {
             let earlier = truth.data.household.as_ref().unwrap_or(stated);
-            let named = earlier.head().filter(|it| it.pin == then.pin).cloned();
+            let mut heads = earlier.head().into_iter().chain(stated.head());
+            let named = heads.find(|it| it.pin == then.pin).cloned();
             let mut named = named.unwrap_or_else(|| crate::apply::kin::of(&then));
             rename(&mut named, &then);
             let number = household_number(truth).and_then(|it| Text::new(it).ok());
@@ -190,8 +191,24 @@ impl<V: View> Past<'_, V> {
         let mut head = term.iter().rev().find_map(|it| it.version.last_head());
         if let Some(id) = head {
             let record = self.versions(id, self.known_at)?.pop();
+            // A kept record was the head only in place of a record that has since been parted.
+            let ties = record.iter().flat_map(|it| &it.links);
+            let is_merged = |it: &Link| {
+                ties.clone()
+                    .any(|tie| tie.person == it.person && tie.tie == it.tie && tie.holds())
+            };
+            let parted = ties
+                .clone()
+                .filter(|it| it.tie == ClosedRecord && !is_merged(it))
+                .map(|it| it.person)
+                .find(|it| {
+                    seat(term, *it).is_some_and(|it| it.gone && it.to_head == RelationToHead::HEAD)
+                });
             let kept = record.and_then(|it| it.merged_into());
-            head = kept.filter(|it| seat(term, *it).is_none()).or(head);
+            head = kept
+                .filter(|it| seat(term, *it).is_none())
+                .or(parted)
+                .or(head);
         }
         let then = term.iter().rfind(|it| !it.is_later).unwrap_or(&term[0]);
         let (mut seen, mut members) = (Vec::new(), Vec::new());
