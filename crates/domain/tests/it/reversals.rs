@@ -378,6 +378,49 @@ fn a_parting_divides_a_correction_of_the_address_and_other_fields() {
 }
 
 #[test]
+fn a_parting_hands_over_the_corrected_address_of_a_member() {
+    let registry = story(
+        "RegisterPerson; pin: $twin; name: Lê Thị Ất; born: 1962-03-02
+        ReportDuplicate; pin: $twin; with: $wife
+        MergeRecords; pin: $twin; with: $wife; as: centre named merger
+        CorrectPerson; pin: $twin; lives-at: 40/412/16669
+        PartRecords; pin: $twin; with: $wife; $second"
+            .replace("$twin", "040162700207")
+            .as_str(),
+    );
+    let [wife, twin] = [2, 4].map(|it| record(&registry, it).data);
+    assert!(twin.household.is_none() && twin.permanent_residence.is_empty());
+    assert_eq!(wife.permanent_residence.ward.unwrap().to_string(), "16669");
+}
+
+#[test]
+fn two_members_of_one_household_are_parted_without_a_trace() {
+    let mut registry = story(
+        "RegisterPerson; pin: $twin; $form; household: HK1001 SIBLING; head: Tạ Văn Giáp $man
+        ReportDuplicate; pin: $twin; with: $man
+        MergeRecords; pin: $twin; with: $man; as: centre named merger
+        RecordDeath; pin: $wife; died: DECEASED 2017-01-01
+        PartRecords; pin: $twin; with: $man; $second",
+    );
+    let [man, wife] = [1, 2].map(|it| record(&registry, it));
+    let form = wife.data.household.as_ref().unwrap();
+    assert_eq!(form.head().unwrap().pin, man.pin);
+
+    enter(
+        &mut registry,
+        "RecordDeath; pin: $man; died: DECEASED 2018-01-01\nChangeHead; pin: $twin; on: 2020-01-01",
+    );
+    let past = banyan_domain::internal::Past {
+        view: &registry.view,
+        day: banyan_domain::CalendarDate::parse("2022-01-01").unwrap(),
+        known_at: banyan_domain::Timestamp(i64::MAX),
+    };
+    let home = man.residence.unwrap().household().unwrap();
+    let head = past.household(home).unwrap().unwrap().head();
+    assert_eq!(head, Some(PersonId(4)));
+}
+
+#[test]
 fn only_merged_records_are_parted() {
     let mut registry =
         merged_into_twin(NOTHING, "PartRecords; pin: $man; with: $twin => NOT_LINKED");

@@ -673,7 +673,6 @@ impl<V: View> Family<'_, V> {
         let home = self.after(at).household();
         if !matches!(command, Command::Duplicate(it) if it.step == DuplicateStep::Part)
             || self.after(1).household() != home
-            || self.after(0).household() == home
         {
             return Ok(());
         }
@@ -688,7 +687,8 @@ impl<V: View> Family<'_, V> {
             return Ok(());
         };
         let [kept, closed] = [0, 1].map(|at| self.after(at));
-        let parted = |named: &RelatedPerson| match named.pin == kept.pin {
+        let has_left = kept.household() != home;
+        let parted = |named: &RelatedPerson, is_meant| match is_meant && named.pin == kept.pin {
             true => RelatedPerson {
                 pin: closed.pin,
                 name: closed.data.name.clone(),
@@ -696,8 +696,12 @@ impl<V: View> Family<'_, V> {
             },
             false => named.clone(),
         };
-        let head = stated.head().map(parted);
-        let others = stated.members().iter().map(parted).collect();
+        let head = stated.head().map(|it| parted(it, has_left || is_named));
+        let others = stated
+            .members()
+            .iter()
+            .map(|it| parted(it, has_left))
+            .collect();
         let household = RelationToHead::stated(stated).in_household(stated.number(), head, others);
         show!(data.household = household);
         Ok(())

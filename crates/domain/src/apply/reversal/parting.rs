@@ -147,8 +147,8 @@ fn is_about_closed(
     closed: &PersonVersion,
 ) -> bool {
     let before = |of: &PersonVersion| versions.iter().find(|it| it.version < of.version);
-    let has_their_seat = event.household().is_some()
-        && event.household() == merged.household()
+    let has_their_seat = merged.household().is_some()
+        && before(event).is_some_and(|it| it.household() == merged.household())
         && before(merged).is_some_and(|it| it.household() != merged.household());
     match effect {
         _ if closed.pin.is_none() || event.revision.entered_under.is_some() => false,

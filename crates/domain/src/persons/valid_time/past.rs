@@ -193,13 +193,14 @@ impl<V: View> Past<'_, V> {
             let record = self.versions(id, self.known_at)?.pop();
             // A kept record was the head only in place of a record that has since been parted.
             let ties = record.iter().flat_map(|it| &it.links);
+            let is_appointed = term[0].appoints && term[0].version.head() == Some(id);
             let is_merged = |it: &Link| {
                 ties.clone()
                     .any(|tie| tie.person == it.person && tie.tie == it.tie && tie.holds())
             };
             let parted = ties
                 .clone()
-                .filter(|it| it.tie == ClosedRecord && !is_merged(it))
+                .filter(|it| it.tie == ClosedRecord && !is_merged(it) && !is_appointed)
                 .map(|it| it.person)
                 .find(|it| {
                     seat(term, *it).is_some_and(|it| it.gone && it.to_head == RelationToHead::HEAD)
