@@ -147,7 +147,7 @@ impl Two {
         let sent = self.filing.send(global, paper, two, faults).await;
         sent.map_err(|failure| match failure.name.as_deref() {
             Some("NOT_LINKED") => failure.with_advice(
-                "A merge or dismissal needs an open `banyan duplicate report`, and only merged records can be parted.",
+                "A merge or dismissal needs an open `banyan duplicate report`, and only merged records can be parted, with the kept one first.",
             ),
             _ => failure,
         })
