@@ -84,7 +84,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     let mut tries = 1;
     loop {
         let (shape, exit) = Box::pin(carry_out(&session, &command)).await?;
-        // The job went to another node before its run ended, as after an election.
+        // The job went to another node before any run ended, as after an election.
         let has_moved = exit == Exit::Fault && shape.jobs.iter().all(|it| !it.active);
         if !has_moved || session.node.is_some() || tries == TRIES_MAX {
             global.output().answer(&shape, || describe(&shape));
@@ -123,25 +123,62 @@ async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit)
             return Err(Failure::new(Exit::Unavailable, cause).with_next("banyan job list"));
         }
         if !dry_run {
-            let runs = shape
-                .jobs
-                .iter()
-                .map(|it| jobs::run(&session.client, &it.node, name));
-            let results = join_all(runs).await;
-            for (job, result) in std::mem::take(&mut shape.jobs).into_iter().zip(results) {
-                match result {
-                    Ok(ended) => shape.jobs.push(Job::new(&job.node, ended)),
-                    Err(cause) => drop(shape.unreachable.insert(job.node, cause)),
-                }
-            }
-            if shape.jobs.iter().any(|it| it.failing) {
-                exit = Exit::Fault;
-            } else if !shape.unreachable.is_empty() {
-                exit = Exit::Partial;
-            }
+            let results = join_all(shape.jobs.iter().map(|it| run_on(session, it))).await;
+            exit = conclude(&mut shape, results);
         }
     }
     Ok((shape, exit))
+}
+
+/// Runs a job on the node that listed it, and returns its status afterwards.
+async fn run_on(session: &Session, listed: &Job) -> Result<v1::Job, String> {
+    let cause = match jobs::run(&session.client, &listed.node, &listed.name).await {
+        Ok(ended) => return Ok(ended),
+        Err(cause) => cause,
+    };
+    let may_move = matches!(listed.placement.as_str(), "leader" | "one-follower");
+    if !may_move || session.node.is_some() {
+        return Err(cause);
+    }
+    // A node refuses a job that has left it since the listing.
+    let Ok(read) = Box::pin(session.client.list_jobs(&listed.node)).await else {
+        return Err(cause);
+    };
+    let mut jobs = read.answer.jobs.into_iter();
+    match jobs.find(|it| it.name == listed.name && !it.active) {
+        Some(left) => Ok(v1::Job {
+            failing: true,
+            last_error: cause,
+            ..left
+        }),
+        None => Err(cause),
+    }
+}
+
+/// Replaces the listed jobs with the results of their runs, and returns the exit code.
+fn conclude(shape: &mut Shape, results: Vec<Result<v1::Job, String>>) -> Exit {
+    for (listed, result) in std::mem::take(&mut shape.jobs).into_iter().zip(results) {
+        match result {
+            Ok(mut ended) => {
+                // A node clears the flag when the job moves, possibly between two polls.
+                ended.failing |= ended.failures > listed.failures
+                    && ended.last_failure_ms >= ended.last_success_ms;
+                shape.jobs.push(Job::new(&listed.node, ended));
+            }
+            Err(cause) => drop(shape.unreachable.insert(listed.node, cause)),
+        }
+    }
+    // During a move, both nodes may list the job. Only the run at its new place counts.
+    if shape.jobs.iter().any(|it| it.active) {
+        shape.jobs.retain(|it| it.active || !it.failing);
+    }
+    if shape.jobs.iter().any(|it| it.failing) {
+        Exit::Fault
+    } else if shape.unreachable.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Partial
+    }
 }
 
 async fn list(session: &Session) -> Result<Shape, Failure> {
@@ -226,4 +263,44 @@ fn describe(shape: &Shape) -> String {
         notes += &format!("\n{node}: {cause}");
     }
     text_of(&rows) + &notes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ended(active: bool, failing: bool, failures: u64) -> v1::Job {
+        v1::Job {
+            active,
+            failing,
+            failures,
+            last_failure_ms: failures.cast_signed(),
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn a_run_cut_short_by_a_move_counts_only_if_no_other_ran() {
+        let (done, failed) = (ended(true, false, 0), ended(true, true, 1));
+        let moved = ended(false, true, 1);
+        let (done_and_left, failed_and_left) = (ended(false, false, 0), ended(false, false, 1));
+        for (runs, exit, shown) in [
+            (vec![&moved, &done], Exit::Done, "1"),
+            (vec![&moved, &failed], Exit::Fault, "1"),
+            (vec![&done, &failed], Exit::Fault, "01"),
+            (vec![&moved], Exit::Fault, "0"),
+            (vec![&done_and_left], Exit::Done, "0"),
+            (vec![&failed_and_left], Exit::Fault, "0"),
+        ] {
+            let listed = (0..runs.len()).map(|node| Job::new(&node.to_string(), done.clone()));
+            let mut shape = Shape {
+                jobs: listed.collect(),
+                ..Shape::default()
+            };
+            let results = runs.iter().map(|&it| Ok(it.clone())).collect();
+            assert_eq!(conclude(&mut shape, results), exit, "{runs:?}");
+            let nodes = String::from_iter(shape.jobs.iter().map(|it| it.node.as_str()));
+            assert_eq!(nodes, shown, "{runs:?}");
+        }
+    }
 }

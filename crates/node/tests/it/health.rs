@@ -1,16 +1,20 @@
 //! Status, readiness and metrics report the same conditions.
 
 use std::fs;
+use std::time::Duration;
 
 use banyan_backup::internal::open_for_probe;
 use banyan_backup::{Agent, Replica, Schedule, Settings};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_service::Service;
+use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_storage::TimeChange;
 use banyan_wire::backup::BackupError;
 use banyan_wire::errors;
+use banyan_wire::v1::cluster_jobs_client::ClusterJobsClient;
 use banyan_wire::v1::{
-    BackupTarget, RunBackupRequest, StatusRequest, StatusResponse, SubmitRequest,
+    BackupTarget, ListJobsRequest, RunBackupRequest, RunJobRequest, StatusRequest, StatusResponse,
+    SubmitRequest,
 };
 
 use super::api::eventually;
@@ -72,7 +76,7 @@ fn a_node_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
         let pretend = async {
             loop {
                 service.set_certificate_expiry("peer", expiry);
-                tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+                tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
         let scrape = cluster.run(async {
@@ -235,4 +239,58 @@ fn the_manual_lists_every_condition() {
     let manual = include_str!("../../../../docs/operations.md").lines();
     let listed = Vec::from_iter(manual.filter(|it| it.starts_with("| [`")));
     assert_eq!(listed, banyan_wire::health_conditions!(lines));
+}
+
+#[test]
+fn a_requested_run_that_a_move_cuts_short_does_not_make_its_node_unhealthy() {
+    let cluster = TestCluster::start(3);
+    cluster.lead(1);
+    let day = Duration::from_hours(24);
+    let job = Job::new(
+        "endless",
+        Placement::Leader,
+        day,
+        || (),
+        |(), _| {
+            Box::pin(async {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+                Ok(Outcome::More)
+            })
+        },
+    );
+    let driver = cluster.runtime.spawn(service(&cluster, 0).run_job(job));
+    let client = ClusterJobsClient::new(cluster.run(cluster.channel(0, cluster.pki.operator())));
+    let wait_for = |what, holds: fn(&banyan_wire::v1::Job) -> bool| {
+        eventually(what, || {
+            let listed = cluster.run(client.clone().list_jobs(ListJobsRequest {}));
+            let mut jobs = listed.unwrap().into_inner().jobs.into_iter();
+            jobs.find(|it| it.name == "endless").filter(holds)
+        })
+    };
+    let assert_healthy = || {
+        let operator = format!("banyan://{CLUSTER}/operator/operator@central");
+        let leaf = Leaf::new(&[&operator], Signer::Operator);
+        let scrape = cluster.run(get_tls(&cluster, Some(leaf), "/metrics"));
+        let mut gauges = scrape.lines();
+        let gauge =
+            gauges.find(|it| it.starts_with("banyan_job_failing{") && it.contains("endless"));
+        assert!(gauge.unwrap().ends_with(" 0"), "{gauge:?}");
+        let conditions = format!("{:?}", cluster.status(0).conditions);
+        assert!(!conditions.contains("endless"), "{conditions}");
+    };
+
+    wait_for("the job is active", |it| it.active);
+    let name = "endless".to_owned();
+    cluster
+        .run(client.clone().run_job(RunJobRequest { name }))
+        .unwrap();
+    cluster.lead(2);
+    let ended = wait_for("the run ends", |it| it.served_request == 1);
+    assert!(ended.failing && !ended.active, "{ended:?}");
+    assert_healthy();
+
+    cluster.lead(1);
+    wait_for("the job is back", |it| it.active && !it.failing);
+    assert_healthy();
+    driver.abort();
 }

@@ -32,6 +32,12 @@ impl Slot {
     }
 }
 
+/// A requested run fails when its job moves away. That concerns the caller, not this node's health:
+/// no later run here would clear it.
+pub(super) const fn is_failing_here(status: &v1::Job) -> bool {
+    status.failing && status.active
+}
+
 impl Board {
     pub(super) fn register(&self, status: v1::Job) -> Arc<Slot> {
         let name = status.name.clone();
@@ -57,7 +63,7 @@ impl Board {
         let due = slots
             .values()
             .filter(|it| it.reported_from.borrow().is_some_and(|at| at <= now));
-        let failing = due.map(|it| it.status()).filter(|it| it.failing);
+        let failing = due.map(|it| it.status()).filter(|it| is_failing_here(it));
         failing
             .map(|it| (it.name.clone(), it.last_error.clone()))
             .collect()

@@ -7,7 +7,7 @@ use banyan_wire::v1;
 use futures::future::{BoxFuture, join_all};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::board::{FAILURE_GRACE, Slot};
+use super::board::{FAILURE_GRACE, Slot, is_failing_here};
 use super::{Job, Outcome, Placement, Run};
 use crate::Service;
 use crate::metrics::jobs::JobGauges;
@@ -114,9 +114,9 @@ impl Driver {
         } else {
             self.job.work.reset();
             (self.job.on_leave)(&self.service);
-            self.slot.status().failing = false;
-            self.gauges.failing.set(0);
         }
+        self.slot.status().failing = false;
+        self.gauges.failing.set(0);
         active
     }
 
@@ -163,7 +163,7 @@ impl Driver {
         let mut status = self.slot.status();
         (status.running, status.served_request) = (false, request);
         status.failing = result.is_err();
-        self.gauges.failing.set(status.failing.into());
+        self.gauges.failing.set(is_failing_here(&status).into());
         match result {
             Ok(Outcome::Idle | Outcome::More) => {}
             Ok(Outcome::Done) => {
