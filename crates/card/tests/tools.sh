@@ -9,7 +9,8 @@ shopt -s nullglob
 
 home=$(realpath -m "${1:?usage: tools.sh DIR [COMMAND...]}")/card
 root=$home/root
-pypi=(mrz==0.6.2 asn1crypto==1.5.1 ecdsa==0.19.2 six==1.17.0 wsq==0.9 pillow)
+# wsq uses Pillow's internals, and fails with Pillow 13.1.
+pypi=(mrz==0.6.2 asn1crypto==1.5.1 ecdsa==0.19.2 six==1.17.0 wsq==0.9 pillow==12.3.0)
 # What pymrtd needs besides asn1crypto.
 [ -z "${PYMRTD_DIR:-}" ] || pypi+=(cryptography==42.0.4 cffi pycparser)
 python=$home/python-$(cksum <<<"${pypi[*]}" | cut -d' ' -f1)
