@@ -40,6 +40,8 @@ pub(crate) struct Upload<'a> {
     pub(crate) previous: Option<&'a Manifest>,
     /// The objects that were found damaged.
     pub(crate) suspect: BTreeSet<String>,
+    /// The acceptances of lost images.
+    pub(crate) accepted: &'a BTreeSet<String>,
     /// The stored sizes of the chunks, lists and parity.
     present: BTreeMap<String, u64>,
 }
@@ -74,6 +76,7 @@ impl Replica {
             options,
             previous: backups.manifests.last(),
             suspect: noted.values().cloned().collect(),
+            accepted: &backups.accepted,
             present: BTreeMap::new(),
         };
         if !options.full {
@@ -106,12 +109,12 @@ impl Replica {
             feed_revision: Some(feed_revision),
             damage: None,
         };
-        Box::pin(upload.images(&mut manifest)).await?;
+        let mut obsolete = Box::pin(upload.images(&mut manifest)).await?;
         for name in [manifest.name(), spare(&manifest.name())] {
             repository.put_json(&name, &manifest).await?;
         }
-        let notes = Vec::from_iter(noted.into_keys());
-        repository.delete_all(&notes).await?;
+        obsolete.extend(noted.into_keys());
+        repository.delete_all(&obsolete).await?;
         Ok((manifest.summary, report))
     }
 }

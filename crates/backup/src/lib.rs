@@ -31,6 +31,7 @@ mod history;
 mod images;
 mod lease;
 mod lists;
+mod losses;
 mod manifest;
 mod merge;
 mod prune;

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::create::Upload;
 use crate::error::{Result, local, or_damage};
 use crate::images::{Page, Reuse, names_of};
+use crate::losses::acceptance_name;
 use crate::manifest::Manifest;
 use crate::rotation::Rotation;
 
@@ -18,15 +19,24 @@ use crate::rotation::Rotation;
 const WIDESPREAD: usize = 1_000;
 
 /// One list of a backup.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct ListInfo {
     pub(crate) page: u64,
     images: u64,
-    /// The images that it lacks, and how many of those an operator has accepted as lost.
+    /// The number of images that it lacks.
     #[serde(default, skip_serializing_if = "is_zero")]
-    lost: u64,
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub(crate) accepted: u64,
+    pub(crate) lost: u64,
+    /// The object that exists if an operator has accepted their loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    acceptance: Option<String>,
+}
+
+impl ListInfo {
+    /// Whether it lacks no images, or only those of an acceptance in `accepted`.
+    pub(crate) fn is_settled(&self, accepted: &BTreeSet<String>) -> bool {
+        let acceptance = self.acceptance.as_ref();
+        self.lost == 0 || acceptance.is_some_and(|it| accepted.contains(it))
+    }
 }
 
 fn is_zero(count: &u64) -> bool {
@@ -34,8 +44,9 @@ fn is_zero(count: &u64) -> bool {
 }
 
 impl Upload<'_> {
-    /// Uploads the images that the repository lacks, and enters their lists in `manifest`.
-    pub(crate) async fn images(&self, manifest: &mut Manifest) -> Result<()> {
+    /// Uploads the images that the repository lacks, and enters their lists in `manifest`. Returns
+    /// the acceptances to delete once that is stored.
+    pub(crate) async fn images(&self, manifest: &mut Manifest) -> Result<Vec<String>> {
         let (mut changed, cutoff) = self.delete_expired().await?;
         manifest.image_cutoff_ms = cutoff.get();
         let known = self
@@ -53,6 +64,7 @@ impl Upload<'_> {
         }
         changed.extend(self.suspect.iter().filter_map(|it| Page::of_name(it)));
         let pages = Page::all(&self.replica.view()?)?;
+        let mut replaced = Vec::new();
         for page in pages.iter().copied() {
             let old = known.get(&page).copied();
             let is_current = base.zip(old).is_some_and(|(base, (info, name))| {
@@ -63,12 +75,20 @@ impl Upload<'_> {
                 !changed.contains(&page)
                     && !is_open(Timestamp(base.last_write_ms))
                     && !rotation.is_due(page.0, pages.len() as u64)
-                    && info.lost == info.accepted
+                    && info.is_settled(self.accepted)
                     && self.is_reusable(name)
             });
             let (info, name) = match old.filter(|_| is_current) {
-                Some((info, name)) => (*info, name.clone()),
-                None => self.list(page, (old, trusts_lists), manifest).await?,
+                Some((info, name)) => (info.clone(), name.clone()),
+                None => {
+                    let (info, name, lost) = self.list(page, (old, trusts_lists), manifest).await?;
+                    let accept_all = options.accept_lost_images;
+                    let repository = self.repository;
+                    let update =
+                        repository.update_acceptance(self.accepted, page, &lost, accept_all);
+                    replaced.extend(update.await?);
+                    (info, name)
+                }
             };
             manifest.summary.image_count += info.images;
             manifest.summary.images_missing += info.lost;
@@ -76,7 +96,7 @@ impl Upload<'_> {
             manifest.image_lists.push(name);
             tokio::task::yield_now().await;
         }
-        Ok(())
+        Ok(replaced)
     }
 
     /// Whether the repository can be taken to hold the images that its lists name.
@@ -85,13 +105,14 @@ impl Upload<'_> {
         !self.options.full && damaged.count() < WIDESPREAD
     }
 
-    /// Uploads the images of a page that its `old` list lacks, and then its list.
+    /// Uploads the images of a page that its `old` list lacks, and then its list. Also returns the
+    /// images that are lost.
     async fn list(
         &self,
         page: Page,
         (old, trusts_lists): (Option<(&ListInfo, &String)>, bool),
         manifest: &mut Manifest,
-    ) -> Result<(ListInfo, String)> {
+    ) -> Result<(ListInfo, String, BTreeSet<String>)> {
         let (repository, store) = (self.repository, self.replica.images.as_ref());
         let mut names = page.names(&self.replica.view()?)?;
         let (mut suspect, mut new): (Vec<_>, Vec<_>) = names
@@ -128,20 +149,17 @@ impl Upload<'_> {
             lost.extend(missing);
         }
         names.retain(|it| !lost.contains(it));
-        let (name, lost) = (list_name(&names), lost.len() as u64);
+        let name = list_name(&names);
         if !self.is_reusable(&name) {
             repository.put_json(&name, &names).await?;
         }
         let info = ListInfo {
             page: page.0,
             images: names.len() as u64,
-            lost,
-            accepted: match self.options.accept_lost_images {
-                true => lost,
-                false => old.map_or(0, |it| it.0.accepted).min(lost),
-            },
+            lost: lost.len() as u64,
+            acceptance: acceptance_name(page, &lost),
         };
-        Ok((info, name))
+        Ok((info, name, lost))
     }
 
     /// Empties the objects of images whose retention has ended. An empty object tells older backups

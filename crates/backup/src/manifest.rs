@@ -14,6 +14,7 @@ use tokio::task::JoinSet;
 use crate::error::{BackupError, Result, local, or_damage};
 use crate::history::History;
 use crate::lists::ListInfo;
+use crate::losses::ACCEPTED;
 use crate::repository::{CONCURRENCY, Repository};
 
 pub(crate) const CHUNK_BYTES: usize = 4 << 20;
@@ -58,18 +59,6 @@ impl Manifest {
         format!("backups/{}", self.summary.id)
     }
 
-    /// Fails if the backup lacks images whose loss no operator has accepted.
-    pub(crate) fn check_complete(&self) -> Result<()> {
-        let accepted: u64 = self.lists.iter().map(|it| it.accepted).sum();
-        match self.summary.images_missing.saturating_sub(accepted) {
-            0 => Ok(()),
-            count => Err(BackupError::Damaged(format!(
-                "backup {} lacks {count} images or scans that {} could not read from the image store; check its image key and `banyan card collect`. If they are lost, run `banyan backup create --accept-lost-images`",
-                self.summary.id, self.summary.node
-            ))),
-        }
-    }
-
     /// The names of its chunks and image lists.
     pub(crate) fn chunk_names(&self) -> impl Iterator<Item = String> {
         let state = self.checkpoint.files.iter().flat_map(chunks);
@@ -84,6 +73,8 @@ pub(crate) struct Backups {
     pub(crate) manifests: Vec<Manifest>,
     /// The causes for which no copy of a manifest can be read, by id. Ids sort by time.
     pub(crate) unreadable: BTreeMap<String, String>,
+    /// The names of the acceptances of lost images.
+    pub(crate) accepted: BTreeSet<String>,
 }
 
 impl Backups {
@@ -167,6 +158,7 @@ impl Repository {
         Ok(Backups {
             manifests,
             unreadable,
+            accepted: BTreeSet::from_iter(self.names(ACCEPTED).await?),
         })
     }
 

@@ -79,6 +79,7 @@ impl Repository {
         let sample = Rotation::new(now, now, Schedule::default().check_period);
         self.verify_newest(&backups, sample, BTreeSet::new())
             .await?;
+        backups.check_images()?;
         let dry_run = mode == Mode::DryRun;
         let (old, kept) = retention.split(&backups);
         let mut removed = Vec::from_iter(old.iter().map(|it| it.summary.id.clone()));

@@ -9,6 +9,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use crate::error::{BackupError, Result};
 use crate::history::CONFLICT;
 use crate::lease::Lock;
+use crate::losses::ACCEPTED;
 use crate::repository::{CONCURRENCY, MARKER, Repository, SPARE_MARKER};
 use crate::verify::VERIFIED;
 
@@ -35,6 +36,7 @@ impl Repository {
         result.dry_run = dry_run;
         let mut names = Vec::from([MARKER, SPARE_MARKER, VERIFIED, CONFLICT].map(String::from));
         let tops = [
+            ACCEPTED,
             "access",
             "attachments",
             "backups",

@@ -78,6 +78,7 @@ impl Repository {
             }
         }
         Box::pin(self.verify_backups(&backups, &selected, None, BTreeSet::new())).await?;
+        backups.check_images()?;
         let mut catalogue = self.catalogue(&selected).await?;
         let mut spares = BTreeSet::new();
         for manifest in selected.iter().filter(|it| it.checked) {
@@ -96,7 +97,8 @@ impl Repository {
     }
 
     /// Verifies what a restore without options needs, with the images and access records that are
-    /// due. The state files in `read` are not read again.
+    /// due. The state files in `read` are not read again. Images that the backup never had are
+    /// checked by [`Backups::check_images`].
     pub(crate) async fn verify_newest(
         &self,
         backups: &Backups,
@@ -155,11 +157,7 @@ impl Repository {
                 it.damage.get_or_insert(cause);
             }
         }
-        match it.damage {
-            Some(cause) => Err(BackupError::Damaged(cause)),
-            // Backups share their images, so the newest one speaks for all.
-            None => newest.check_complete(),
-        }
+        it.damage.map(BackupError::Damaged).map_or(Ok(()), Err)
     }
 
     /// Fails if the newest backup may not be the one that an operator means.

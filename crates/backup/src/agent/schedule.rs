@@ -93,7 +93,8 @@ impl Agent {
             };
             repository.put_json(VERIFIED, &verified).await?;
             self.survey(true).await?;
-            result.map(|()| true)
+            // The record leaves out lost images, because an operator may accept them later.
+            result.and(backups.check_images()).map(|()| true)
         })
     }
 

@@ -268,7 +268,7 @@ impl Agent {
             if or_damage(repository.find_objects(manifest).await)?.is_err() {
                 damage = or_damage(repository.find_objects(manifest).await)?.err();
             }
-            damage = damage.or(or_damage(manifest.check_complete())?.err());
+            damage = damage.or(or_damage(backups.check_images_of(manifest))?.err());
             // A damaged spare does not prevent a restore.
             let mut noted = repository.noted_damage().await?.into_values();
             let noted = noted.find(|it| !it.starts_with(&spare("")));

@@ -292,8 +292,7 @@ impl<'a> Restore<'a> {
 
     /// Leaves the images to the running node or, if it cannot read the repository, refills them.
     async fn images(&mut self, node: &Destination, stores: &Stores) -> Result<()> {
-        let newest = self.archive.backups.manifests.last();
-        let lacking = or_damage(newest.map_or(Ok(()), Manifest::check_complete))?;
+        let lacking = or_damage(self.archive.backups.check_images())?;
         self.report.skipped.extend(lacking.err());
         let view = stores.state.view().map_err(local)?;
         for page in Page::all(&view)? {

@@ -50,14 +50,20 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     let pin = resident(&desk, 1);
     assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
     json(&desk, "backup create --to repo", 0);
-    let image = shell(&desk, "cd repo && find cards -type f | head -n1");
+    let images = shell(&desk, "cd repo && find cards -type f");
+    let images = Vec::from_iter(images.lines());
+    let (image, other) = (images[0], images[1]);
+    shell(&desk, "cp -a cluster/images saved");
     shell(&desk, &format!("truncate -s -1 repo/{image}"));
     refused(&desk, "verify --from repo", 1, "damaged");
     json(&desk, "backup create", 0);
     json(&desk, "backup verify --from repo", 0);
 
-    shell(&desk, &format!("rm repo/{image} cluster/images/*/{image}"));
-    refused(&desk, "verify --from repo", 1, "damaged");
+    let lose = |image| {
+        shell(&desk, &format!("rm repo/{image} cluster/images/*/{image}"));
+        refused(&desk, "verify --from repo", 1, "damaged");
+    };
+    lose(image);
     json(&desk, "backup create", 8);
     let lacking = json(&desk, "backup create", 8);
     assert_eq!(lacking["images_missing"], 1);
@@ -66,6 +72,22 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     shows(&desk, "banyan --json cluster status", "backup_damaged").await;
     let accepted = json(&desk, "backup create --accept-lost-images", 0);
     json(&desk, &format!("backup {}", verify(&accepted["id"])), 0);
+
+    // A backup that overlaps the accepting one does not see its manifest.
+    let id = &accepted["id"];
+    let hide = format!("mv repo/spares/backups/{id} spare && mv repo/backups/{id} manifest");
+    shell(&desk, &hide);
+    let overlapping = json(&desk, "backup create", 8);
+    let show = format!("mv manifest repo/backups/{id} && mv spare repo/spares/backups/{id}");
+    shell(&desk, &show);
+    json(&desk, &format!("backup {}", verify(&overlapping["id"])), 0);
+
+    // The acceptance does not pass to another image when the first is found again.
+    shell(&desk, "cp -an saved/. cluster/images");
+    lose(other);
+    let swapped = json(&desk, "backup create", 8);
+    assert_eq!(swapped["images_missing"], 1);
+    refused(&desk, &verify(&swapped["id"]), 1, "lacks");
     finish(cluster, desk);
 }
 
