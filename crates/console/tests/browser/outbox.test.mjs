@@ -94,6 +94,8 @@ test("a cut-off province queues applications", async (t) => {
     assert.deepEqual(repeats.map((it) => it.includes(items.first)), [true, true, false]);
     assert.match(repeats[2], /already sent with other answers/);
     await inspectBoth(page, "outbox-waiting");
+    // Tracking numbers are random, so the page must fit the widest one.
+    await page.$eval("#tracking", (it) => (it.textContent = it.textContent.replace(/\w/g, "W")));
     await inspectPhone(page, "outbox-waiting");
     slip = await print(page, "intake-slip");
     await page.goto(form);
