@@ -104,9 +104,11 @@ async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit)
     if let Command::Run { name, dry_run } = command {
         let name = name.as_str();
         if shape.jobs.iter().all(|it| it.name != name) {
-            return Err(
-                Failure::new(Exit::NotFound, "no node has this job").with_next("banyan job list")
-            );
+            let cause = match session.node {
+                Some(_) => "the chosen node does not have this job",
+                None => "no node has this job",
+            };
+            return Err(Failure::new(Exit::NotFound, cause).with_next("banyan job list"));
         }
         // A new leader takes a moment to start its jobs.
         let is_active = |it: &Job| it.name == name && it.active;
