@@ -28,7 +28,7 @@ pub(crate) struct ListInfo {
     pub(crate) lost: u64,
     /// The object that exists if an operator has accepted their loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    acceptance: Option<String>,
+    pub(crate) acceptance: Option<String>,
 }
 
 impl ListInfo {
@@ -76,6 +76,7 @@ impl Upload<'_> {
                     && !is_open(Timestamp(base.last_write_ms))
                     && !rotation.is_due(page.0, pages.len() as u64)
                     && info.is_settled(self.accepted)
+                    && !info.acceptance.iter().any(|it| self.suspect.contains(it))
                     && self.is_reusable(name)
             });
             let (info, name) = match old.filter(|_| is_current) {

@@ -22,6 +22,12 @@ fn prefix(page: Page) -> String {
     format!("{ACCEPTED}/{}.", page.0)
 }
 
+fn of_page(known: &BTreeSet<String>, page: Page) -> Vec<String> {
+    let prefix = prefix(page);
+    let names = known.range(prefix.clone()..);
+    Vec::from_iter(names.take_while(|it| it.starts_with(&prefix)).cloned())
+}
+
 impl Repository {
     /// Narrows a page's acceptances to the images that are still `lost`, or accepts all of those.
     /// Returns the acceptances that this replaces.
@@ -32,23 +38,46 @@ impl Repository {
         lost: &BTreeSet<String>,
         accept_all: bool,
     ) -> Result<Vec<String>> {
-        let prefix = prefix(page);
-        let earlier = known.range(prefix.clone()..);
-        let mut earlier = Vec::from_iter(earlier.take_while(|it| it.starts_with(&prefix)).cloned());
-        let mut accepted = BTreeSet::new();
-        if accept_all || acceptance_name(page, lost).is_some_and(|it| known.contains(&it)) {
-            accepted.clone_from(lost);
+        let mut earlier = of_page(known, page);
+        let is_known = acceptance_name(page, lost).is_some_and(|it| known.contains(&it));
+        let accepted = if accept_all || is_known {
+            lost.clone()
         } else {
-            for name in &earlier {
-                let images = or_damage(self.get_json::<BTreeSet<String>>(name).await)?;
-                accepted.extend(&images.unwrap_or_default() & lost);
-            }
-        }
+            &self.read_acceptances(&earlier).await? & lost
+        };
         if let Some(name) = acceptance_name(page, &accepted) {
             self.put_json(&name, &accepted).await?;
             earlier.retain(|it| *it != name);
         }
         Ok(earlier)
+    }
+
+    /// Returns the images of a page whose loss is accepted.
+    pub(crate) async fn accepted_losses(&self, page: Page) -> Result<BTreeSet<String>> {
+        let known = BTreeSet::from_iter(self.names(ACCEPTED).await?);
+        self.read_acceptances(&of_page(&known, page)).await
+    }
+
+    /// A damaged acceptance accepts nothing.
+    async fn read_acceptances(&self, names: &[String]) -> Result<BTreeSet<String>> {
+        let mut images = BTreeSet::new();
+        for name in names {
+            let read = or_damage(self.get_json::<BTreeSet<String>>(name).await)?;
+            images.extend(read.unwrap_or_default());
+        }
+        Ok(images)
+    }
+
+    /// Reads the acceptances that a backup relies on. The next backup rewrites a damaged one.
+    pub(crate) async fn verify_acceptances(&self, manifest: &Manifest) -> Result<()> {
+        let mut result = Ok(());
+        for name in manifest.lists.iter().flat_map(|it| &it.acceptance) {
+            if let Err(cause) = or_damage(self.find_json::<BTreeSet<String>>(name).await)? {
+                self.note_damage(name).await;
+                result = Err(BackupError::Damaged(cause));
+            }
+        }
+        result
     }
 }
 

@@ -8,7 +8,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use crate::Repository;
 use crate::error::{BackupError, Result, or_damage};
-use crate::images::{CONCURRENCY, unavailable};
+use crate::images::{CONCURRENCY, Page, unavailable};
 
 const COPIES: usize = 2;
 /// Marks a store that a test restore found empty.
@@ -16,10 +16,11 @@ const TEST_MARKER: &str = "test-copy";
 
 impl Repository {
     /// Gives each of these images two copies in `store`. An image that has them is only listed.
-    /// Returns the damage that prevents it, by name.
+    /// Returns the damage that prevents it, by name, except for losses that an operator accepted.
     pub(crate) async fn refill(
         &self,
         store: &Objects,
+        page: Page,
         mut names: Vec<String>,
     ) -> Result<Vec<(String, String)>> {
         let copies = count_copies(store, &names).await?;
@@ -50,7 +51,12 @@ impl Repository {
         };
         let results = stream::iter(names).map(refill).buffered(CONCURRENCY);
         let lost: Vec<_> = results.try_collect().await?;
-        Ok(lost.into_iter().flatten().collect())
+        let mut lost = Vec::from_iter(lost.into_iter().flatten());
+        if !lost.is_empty() {
+            let accepted = self.accepted_losses(page).await?;
+            lost.retain(|(name, _)| !accepted.contains(name));
+        }
+        Ok(lost)
     }
 }
 

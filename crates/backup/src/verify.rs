@@ -138,6 +138,8 @@ impl Repository {
         for manifest in selected {
             it.backup(manifest).await?;
         }
+        let acceptances = self.verify_acceptances(newest).await;
+        it.keep(acceptances)?;
         // Lists that are not due are not read.
         if sample.is_some() {
             let listed = self.find_objects(newest).await;

@@ -65,19 +65,20 @@ impl Participants {
         Ok(self.create_reporting(operator, request).await?.0)
     }
 
-    /// As [`Participants::create`], with [`RunBackupResponse::report`].
+    /// As [`Participants::create`], with the source's response.
     #[doc(hidden)]
     pub async fn create_reporting(
         &self,
         operator: &Client,
         mut request: RunBackupRequest,
-    ) -> Result<(Created, String), BackupError> {
+    ) -> Result<(Created, RunBackupResponse), BackupError> {
         let snapshot = RunBackupRequest {
             snapshot: true,
             ..request.clone()
         };
         let response = run_job(operator, &self.source, snapshot).await?;
-        let (Some(backup), Some(target)) = (response.backup, response.target) else {
+        let (Some(backup), Some(target)) = (response.backup.clone(), response.target.clone())
+        else {
             return Err(BackupError::Invalid("name the repository with --to".into()));
         };
         let repository = target.url.clone();
@@ -103,7 +104,7 @@ impl Participants {
             repository,
             warnings,
         };
-        Ok((created, response.report))
+        Ok((created, response))
     }
 }
 

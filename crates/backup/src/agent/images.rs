@@ -55,7 +55,7 @@ pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bo
             let names = page.names(&replica.view()?)?;
             if !names.is_empty() {
                 let store = required(replica.images.as_ref())?;
-                for (name, _) in repository.refill(store, names).await? {
+                for (name, _) in repository.refill(store, page, names).await? {
                     // The next backup then reports it until an operator accepts the loss.
                     repository.note_damage(&name).await;
                     progress.lost_images += 1;

@@ -75,6 +75,11 @@ impl Agent {
                 ..Default::default()
             };
             let (backup, report) = self.back_up(&repository, options).await?;
+            if backup.images_missing > 0 {
+                let backups = repository.backups().await?;
+                let manifest = backups.select(Some(&backup.id))?[0];
+                response.losses_accepted = backups.check_images_of(manifest).is_ok();
+            }
             (response.backup, response.report) = (Some(backup), encode(report)?);
         }
         if request.follow {

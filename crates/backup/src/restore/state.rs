@@ -306,7 +306,7 @@ impl<'a> Restore<'a> {
                 let pending = crate::agent::images::pending(stores);
                 return pending.write(&Some(Default::default())).map_err(local);
             }
-            for (_, cause) in self.archive.repository.refill(store, names).await? {
+            for (_, cause) in self.archive.repository.refill(store, page, names).await? {
                 self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
             }
         }

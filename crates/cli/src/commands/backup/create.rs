@@ -97,11 +97,11 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         accept_lost_images: arguments.accept_lost_images,
         ..Default::default()
     };
-    let (created, report) = nodes.create_reporting(&session.client, request).await?;
+    let (created, response) = nodes.create_reporting(&session.client, request).await?;
     let (backup, missing, state) = (
         &created.backup,
         created.backup.images_missing,
-        parse(&report),
+        parse(&response.report),
     );
     let shape = Shape {
         created: &created,
@@ -123,13 +123,17 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
             backup.image_count,
             HumanBytes(backup.uploaded_bytes)
         ));
-        let lost = format!("The image store has lost {missing} images; see `banyan card collect`.");
+        let lost = if response.losses_accepted {
+            format!("It lacks {missing} images whose loss an operator has accepted.")
+        } else {
+            format!("The image store has lost {missing} images; see `banyan card collect`.")
+        };
         lines.extend((missing > 0).then_some(lost));
         let warnings = created.warnings.iter();
         lines.extend(warnings.map(|it| format!("Access records not archived: {it}")));
         text_of(lines.into_iter())
     });
-    let complete = (missing == 0 || arguments.accept_lost_images) && created.warnings.is_empty();
+    let complete = (missing == 0 || response.losses_accepted) && created.warnings.is_empty();
     Ok(if complete { Exit::Done } else { Exit::Partial })
 }
 

@@ -77,10 +77,23 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     let id = &accepted["id"];
     let hide = format!("mv repo/spares/backups/{id} spare && mv repo/backups/{id} manifest");
     shell(&desk, &hide);
-    let overlapping = json(&desk, "backup create", 8);
+    let overlapping = json(&desk, "backup create", 0);
     let show = format!("mv manifest repo/backups/{id} && mv spare repo/spares/backups/{id}");
     shell(&desk, &show);
     json(&desk, &format!("backup {}", verify(&overlapping["id"])), 0);
+
+    // A damaged acceptance is noticed and rewritten, possibly by a scheduled backup first.
+    let verified = verify(&overlapping["id"]);
+    let damage = format!("truncate -s -1 repo/accepted/* && banyan backup {verified}");
+    shows(&desk, &damage, "accepted/").await;
+    json(&desk, "backup create", 0);
+    json(&desk, "job run image-restore", 0);
+    let (copy, _, copy_desk) = desk::prepared();
+    drop(copy);
+    let folder = desk.folder.display();
+    let from = format!("--from {folder}/repo --key-file {folder}/cluster/backup.key");
+    json(&copy_desk, &format!("backup restore {from} --test"), 0);
+    fs::remove_dir_all(copy_desk.folder).unwrap();
 
     // The acceptance does not pass to another image when the first is found again.
     shell(&desk, "cp -an saved/. cluster/images");
