@@ -194,13 +194,17 @@ impl<V: View> Past<'_, V> {
             // A kept record was the head only in place of a record that has since been parted.
             let ties = record.iter().flat_map(|it| &it.links);
             let is_appointed = term[0].appoints && term[0].version.head() == Some(id);
+            // Today's head holds the seat, even if the two were once merged the other way round.
+            let is_in_office =
+                std::ptr::eq(&term[term.len() - 1], newest) && newest.version.head() == Some(id);
             let is_merged = |it: &Link| {
                 ties.clone()
                     .any(|tie| tie.person == it.person && tie.tie == it.tie && tie.holds())
             };
             let parted = ties
                 .clone()
-                .filter(|it| it.tie == ClosedRecord && !is_merged(it) && !is_appointed)
+                .filter(|it| it.tie == ClosedRecord && !is_merged(it))
+                .filter(|_| !is_appointed && !is_in_office)
                 .map(|it| it.person)
                 .find(|it| {
                     seat(term, *it).is_some_and(|it| it.gone && it.to_head == RelationToHead::HEAD)
