@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::work::{Work, history};
 use crate::cards::{Card, CardId, CardValue, CardView as _};
 use crate::internal::Census;
+use crate::internal::Feature;
 use crate::statistics::{Cell, Fact, RowKey};
 use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 
@@ -24,7 +25,9 @@ impl Deltas {
         // The cards that may now count differently, as they will be.
         let mut cards = BTreeMap::<CardId, Card>::new();
         for &(before, after) in &versions {
-            if before.is_some_and(|it| it.is_indexed_like(after)) {
+            // A parting can change a record's past and leave its present values as they are.
+            let changes_past = |it| work.has(Feature::Timeline) && Census::needs_history(it, after);
+            if before.is_some_and(|it| it.is_indexed_like(after) && !changes_past(it)) {
                 continue;
             }
             let census = Census::of(work.features, after.person);
