@@ -141,6 +141,7 @@ impl PersonVersion {
 
     /// Whether two versions of a record have the same index entries, tasks and counts, apart from
     /// the officer index and family terms. Gaining a relative or a household changes none of them.
+    /// Counts of past months can still differ; `Census::needs_history` decides that.
     pub(crate) fn is_indexed_like(&self, other: &Self) -> bool {
         self.data == other.data
             && self.pin == other.pin
