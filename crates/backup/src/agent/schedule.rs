@@ -37,7 +37,12 @@ impl Agent {
             if survey.damage.is_some() {
                 self.known().repaired = Some(Instant::now());
             }
-            self.survey(true).await.map(|_| true)
+            self.survey(true).await?;
+            // The caller must learn of lost images. Otherwise the status reports them.
+            if requested {
+                repository.backups().await?.check_images()?;
+            }
+            Ok(true)
         })
     }
 

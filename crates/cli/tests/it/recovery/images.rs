@@ -70,7 +70,10 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     let verify = |id| format!("verify --from repo --backup {id}");
     refused(&desk, &verify(&lacking["id"]), 1, "lacks");
     shows(&desk, "banyan --json cluster status", "backup_damaged").await;
+    let failure = shell(&desk, "! banyan job run backup >job 2>&1 && cat job");
+    assert!(failure.contains("lacks 1 images"), "{failure}");
     let accepted = json(&desk, "backup create --accept-lost-images", 0);
+    json(&desk, "job run backup", 0);
     json(&desk, &format!("backup {}", verify(&accepted["id"])), 0);
 
     // A backup that overlaps the accepting one does not see its manifest.
