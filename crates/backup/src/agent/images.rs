@@ -1,5 +1,6 @@
 //! Refills the image store after a restore, and serves the images that it still lacks.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -71,6 +72,18 @@ pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bo
             ))),
         }
     })
+}
+
+/// Returns the names among `lost` whose loss is accepted in the repository in use.
+pub async fn accepted_losses(agent: &Agent, lost: &[String]) -> Result<BTreeSet<String>> {
+    let mut accepted = BTreeSet::new();
+    if let Some(repository) = agent.repository()? {
+        for page in BTreeSet::from_iter(lost.iter().filter_map(|it| Page::of_name(it))) {
+            accepted.extend(repository.accepted_losses(page).await?);
+        }
+    }
+    accepted.retain(|it| lost.contains(it));
+    Ok(accepted)
 }
 
 /// Reads an image or a scan from the repository in use.

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_backup::internal::Rotation;
+use banyan_backup::internal::{Rotation, accepted_losses};
 use banyan_domain::attachments::{AttachmentId, Hour};
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_domain::internal::{image_cutoff, kept_captures};
@@ -136,7 +136,7 @@ pub(crate) async fn collect_card_images(
     let reading = service.open_latest(context).await?;
     let page = reading.read(|view| Page::read(view, index))?;
     let next = reading.read(|view| next_page(view, index))?;
-    let mut response = collect(store, index, page, request).await?;
+    let (mut response, _) = collect(store, index, page, request).await?;
     if next.is_none() && !request.dry_run && response.unreachable_sites.is_empty() {
         service.note_images_repaired();
     }
@@ -219,7 +219,8 @@ pub(crate) fn job() -> Job {
 struct Round {
     /// The pages that are left; `None` before the first step.
     pages: Option<Vec<u64>>,
-    damaged: usize,
+    /// The lost images and scans whose loss no operator has accepted.
+    lost: usize,
     /// Whether the round takes every page.
     is_complete: bool,
     has_missed_store: bool,
@@ -255,10 +256,10 @@ impl Round {
                     service.note_images_repaired();
                 }
             }
-            return match self.damaged {
+            return match self.lost {
                 0 => Ok(Outcome::Done),
                 count => Err(format!(
-                    "{count} card files or scans have lost images; see `banyan card collect`"
+                    "{count} images or scans are lost; see `banyan card collect`"
                 )),
             };
         };
@@ -266,13 +267,22 @@ impl Round {
             .read_local(|view| Page::read(view, index))
             .map_err(failed)?;
         let (store, request) = (store(service).map_err(failed)?, Default::default());
-        let found = collect(store, index, page, &request)
+        let (found, lost) = collect(store, index, page, &request)
             .await
             .map_err(failed)?;
         self.has_missed_store |= !found.unreachable_sites.is_empty();
-        self.damaged += found.damaged_cards.len() + found.damaged_attachments.len();
+        self.lost += lost.len() - count_accepted(service, &lost).await;
         Ok(Outcome::More)
     }
+}
+
+/// Counts the accepted losses. An unreadable repository accepts none, and the round continues.
+async fn count_accepted(service: &Service, lost: &[String]) -> usize {
+    let Some(agent) = service.backups.as_ref().filter(|_| !lost.is_empty()) else {
+        return 0;
+    };
+    let accepted = accepted_losses(agent, lost).await;
+    accepted.map_or(0, |it| it.len())
 }
 
 fn pages_of_day(mut all: Vec<u64>, rotation: Rotation) -> Vec<u64> {
@@ -282,12 +292,13 @@ fn pages_of_day(mut all: Vec<u64>, rotation: Rotation) -> Vec<u64> {
     [all, newest].concat()
 }
 
+/// Also returns the names of the objects that are lost.
 async fn collect(
     store: &Objects,
     index: u64,
     page: Page,
     request: &v1::CollectCardImagesRequest,
-) -> Result<v1::CollectCardImagesResponse, ErrorDetail> {
+) -> Result<(v1::CollectCardImagesResponse, Vec<String>), ErrorDetail> {
     let failed = |error| store_error("cannot collect images", &error);
     let prefix = hour_of(index).map_or_else(|| page_prefix(index), attachments::hour_prefix);
     let listing = store.list(&prefix).await.map_err(failed)?;
@@ -303,36 +314,43 @@ async fn collect(
             }
         }
     }
-    let check = |(name, owner)| async move { (owner, restore(store, name, request).await) };
+    let check = |(name, owner): (String, Owner)| async move {
+        let result = restore(store, &name, request).await;
+        (name, owner, result)
+    };
     let mut checks = stream::iter(page.referenced)
         .map(check)
         .buffered(CONCURRENT_CHECKS);
-    while let Some((owner, result)) = checks.next().await {
+    let mut lost = Vec::new();
+    while let Some((name, owner, result)) = checks.next().await {
         match result {
             Ok(repaired) => response.repaired += u64::from(repaired),
-            Err(Error::NotFound | Error::Corrupt { .. }) => match owner {
-                Owner::Card(card) => response.damaged_cards.push(card.0),
-                Owner::Scan(id) => response.damaged_attachments.push(id.to_string()),
-            },
+            Err(Error::NotFound | Error::Corrupt { .. }) => {
+                lost.push(name);
+                match owner {
+                    Owner::Card(card) => response.damaged_cards.push(card.0),
+                    Owner::Scan(id) => response.damaged_attachments.push(id.to_string()),
+                }
+            }
             Err(error) => return Err(failed(error)),
         }
     }
     response.damaged_cards.dedup();
-    Ok(response)
+    Ok((response, lost))
 }
 
 /// Returns whether the image lacked a second copy.
 async fn restore(
     store: &Objects,
-    name: String,
+    name: &str,
     request: &v1::CollectCardImagesRequest,
 ) -> Result<bool, Error> {
-    if !request.verify && matches!(store.is_durable(&name).await, Ok(true)) {
+    if !request.verify && matches!(store.is_durable(name).await, Ok(true)) {
         Ok(false)
     } else if request.dry_run {
-        store.verify(&name).await.map(|intact| !intact)
+        store.verify(name).await.map(|intact| !intact)
     } else {
-        store.repair(&name).await
+        store.repair(name).await
     }
 }
 

@@ -72,8 +72,14 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     shows(&desk, "banyan --json cluster status", "backup_damaged").await;
     let failure = shell(&desk, "! banyan job run backup >job 2>&1 && cat job");
     assert!(failure.contains("lacks 1 images"), "{failure}");
+    let fails_for_one_image = || {
+        let failure = shell(&desk, "! banyan job run card-images >job 2>&1 && cat job");
+        assert!(failure.contains("1 images or scans are lost"), "{failure}");
+    };
+    fails_for_one_image();
     let accepted = json(&desk, "backup create --accept-lost-images", 0);
     json(&desk, "job run backup", 0);
+    json(&desk, "job run card-images", 0);
     json(&desk, &format!("backup {}", verify(&accepted["id"])), 0);
 
     // A backup that overlaps the accepting one does not see its manifest.
@@ -98,9 +104,13 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     json(&copy_desk, &format!("backup restore {from} --test"), 0);
     fs::remove_dir_all(copy_desk.folder).unwrap();
 
-    // The acceptance does not pass to another image when the first is found again.
-    shell(&desk, "cp -an saved/. cluster/images");
+    // The acceptance does not cover another image of the same file.
     lose(other);
+    fails_for_one_image();
+
+    // Nor does it pass to that image when the first is found again.
+    let found = format!("rm saved/*/{other} && cp -an saved/. cluster/images");
+    shell(&desk, &found);
     let swapped = json(&desk, "backup create", 8);
     assert_eq!(swapped["images_missing"], 1);
     refused(&desk, &verify(&swapped["id"]), 1, "lacks");
