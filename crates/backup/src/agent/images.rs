@@ -74,16 +74,24 @@ pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bo
     })
 }
 
-/// Returns the names among `lost` whose loss is accepted in the repository in use.
-pub async fn accepted_losses(agent: &Agent, lost: &[String]) -> Result<BTreeSet<String>> {
-    let mut accepted = BTreeSet::new();
-    if let Some(repository) = agent.repository()? {
-        for page in BTreeSet::from_iter(lost.iter().filter_map(|it| Page::of_name(it))) {
-            accepted.extend(repository.accepted_losses(page).await?);
+/// Reports images that the store has lost to the repository in use, so that the next backup does
+/// not count them as present. Returns those whose loss no operator has accepted.
+pub async fn report_losses(agent: &Agent, mut lost: Vec<String>) -> Result<Vec<String>> {
+    let Some(repository) = agent.repository()? else {
+        return Ok(lost);
+    };
+    for page in BTreeSet::from_iter(lost.iter().filter_map(|it| Page::of_name(it))) {
+        let accepted = repository.accepted_losses(page).await?;
+        lost.retain(|it| !accepted.contains(it));
+    }
+    // A note in a vanished repository would make its empty mount point look used.
+    repository.check_exists().await?;
+    for name in &lost {
+        if repository.needs_upload(name).await? {
+            repository.note_damage(name).await;
         }
     }
-    accepted.retain(|it| lost.contains(it));
-    Ok(accepted)
+    Ok(lost)
 }
 
 /// Reads an image or a scan from the repository in use.

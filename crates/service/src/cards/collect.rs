@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_backup::internal::{Rotation, accepted_losses};
+use banyan_backup::internal::{Rotation, report_losses};
 use banyan_domain::attachments::{AttachmentId, Hour};
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_domain::internal::{image_cutoff, kept_captures};
@@ -136,7 +136,10 @@ pub(crate) async fn collect_card_images(
     let reading = service.open_latest(context).await?;
     let page = reading.read(|view| Page::read(view, index))?;
     let next = reading.read(|view| next_page(view, index))?;
-    let (mut response, _) = collect(store, index, page, request).await?;
+    let (mut response, lost) = collect(store, index, page, request).await?;
+    if !request.dry_run {
+        report(service, lost).await;
+    }
     if next.is_none() && !request.dry_run && response.unreachable_sites.is_empty() {
         service.note_images_repaired();
     }
@@ -221,6 +224,7 @@ struct Round {
     pages: Option<Vec<u64>>,
     /// The lost images and scans whose loss no operator has accepted.
     lost: usize,
+    first_lost: Option<String>,
     /// Whether the round takes every page.
     is_complete: bool,
     has_missed_store: bool,
@@ -256,10 +260,11 @@ impl Round {
                     service.note_images_repaired();
                 }
             }
-            return match self.lost {
-                0 => Ok(Outcome::Done),
-                count => Err(format!(
-                    "{count} images or scans are lost; see `banyan card collect`"
+            return match &self.first_lost {
+                None => Ok(Outcome::Done),
+                Some(name) => Err(format!(
+                    "{} images or scans are lost, such as {name}; see `banyan card collect`",
+                    self.lost
                 )),
             };
         };
@@ -271,18 +276,20 @@ impl Round {
             .await
             .map_err(failed)?;
         self.has_missed_store |= !found.unreachable_sites.is_empty();
-        self.lost += lost.len() - count_accepted(service, &lost).await;
+        let lost = report(service, lost).await;
+        self.lost += lost.len();
+        self.first_lost = self.first_lost.take().or(lost.into_iter().next());
         Ok(Outcome::More)
     }
 }
 
-/// Counts the accepted losses. An unreadable repository accepts none, and the round continues.
-async fn count_accepted(service: &Service, lost: &[String]) -> usize {
-    let Some(agent) = service.backups.as_ref().filter(|_| !lost.is_empty()) else {
-        return 0;
-    };
-    let accepted = accepted_losses(agent, lost).await;
-    accepted.map_or(0, |it| it.len())
+/// Reports lost objects to the backup repository, and returns those whose loss is not accepted.
+/// A repository that fails accepts none, and collection continues.
+async fn report(service: &Service, lost: Vec<String>) -> Vec<String> {
+    match &service.backups {
+        Some(agent) if !lost.is_empty() => report_losses(agent, lost.clone()).await.unwrap_or(lost),
+        _ => lost,
+    }
 }
 
 fn pages_of_day(mut all: Vec<u64>, rotation: Rotation) -> Vec<u64> {

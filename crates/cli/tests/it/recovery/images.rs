@@ -72,11 +72,12 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     shows(&desk, "banyan --json cluster status", "backup_damaged").await;
     let failure = shell(&desk, "! banyan job run backup >job 2>&1 && cat job");
     assert!(failure.contains("lacks 1 images"), "{failure}");
-    let fails_for_one_image = || {
+    let fails_for = |image| {
         let failure = shell(&desk, "! banyan job run card-images >job 2>&1 && cat job");
-        assert!(failure.contains("1 images or scans are lost"), "{failure}");
+        let expected = format!("1 images or scans are lost, such as {image}");
+        assert!(failure.contains(&expected), "{failure}");
     };
-    fails_for_one_image();
+    fails_for(image);
     let accepted = json(&desk, "backup create --accept-lost-images", 0);
     json(&desk, "job run backup", 0);
     json(&desk, "job run card-images", 0);
@@ -106,7 +107,7 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
 
     // The acceptance does not cover another image of the same file.
     lose(other);
-    fails_for_one_image();
+    fails_for(other);
 
     // Nor does it pass to that image when the first is found again.
     let found = format!("rm saved/*/{other} && cp -an saved/. cluster/images");
@@ -114,6 +115,24 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     let swapped = json(&desk, "backup create", 8);
     assert_eq!(swapped["images_missing"], 1);
     refused(&desk, &verify(&swapped["id"]), 1, "lacks");
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_loss_that_collection_finds_can_be_accepted_without_a_verification() {
+    let (cluster, desk) = desk::cluster().await;
+    let pin = resident(&desk, 1);
+    assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
+    json(&desk, "backup create --to repo", 0);
+    let images = shell(&desk, "cd repo && find cards -type f");
+    let finders = ["banyan job run card-images", &format!("{CENTRE} collect")];
+    for ((count, finder), image) in (1..).zip(finders).zip(images.lines()) {
+        shell(&desk, &format!("rm repo/{image} cluster/images/*/{image}"));
+        shell(&desk, &format!("! {finder}"));
+        let accepted = json(&desk, "backup create --accept-lost-images", 0);
+        assert_eq!(accepted["images_missing"], count, "{finder}");
+        json(&desk, "job run card-images", 0);
+    }
     finish(cluster, desk);
 }
 
