@@ -22,6 +22,7 @@ writes() {
   drafts "$1"
   families "$1"
   additions "$1"
+  mistakes "$1"
 }
 
 # Civil status, residence and units.
@@ -211,7 +212,7 @@ approve_and_produce() {
 
 # Leaves the new card's serial in $serial.
 produce() {
-  record "banyan --as centre@central card produce --signer signers$n/signer.pem" \
+  record "banyan --as centre@central card produce --signer ${signers:-signers}$n/signer.pem" \
     "--out packages$n --office C06 --json"
   lookup "card get $1"
   serial=$(jq '.cards[0].serial' <<<"$answer")
@@ -345,6 +346,74 @@ additions() {
     "--reason visit --key 5f0c2a71-d04b-48e6-9d42-6e8b0f1a7c5$n"
 }
 
+# Reversals, a parting with events to hand over, an update from a list, a bar and a revoked signer.
+# The wife's form names her husband only by name, so the record lacks his nationality.
+mistakes() {
+  local n=$1
+  local wife=0401589${n}0031 husband=0400579${n}0032 twin=0401589${n}0033 child=0402209${n}0034
+  local columns=form_number,pin,full_name,birth_date,sex,marital_status,spouse_full_name
+  columns+=,mother_full_name,mother_pin,permanent_province,permanent_ward,office,issued
+  record "echo $columns >list$n.csv"
+  record "printf '$n-%s,40,16663,CA.40,2021-03-04\n' >>list$n.csv" \
+    "'41,$wife,Moong Thị Kỷ,1958-02-0$n,female,married,Lầu Bá Canh,,'" \
+    "'42,$husband,Lầu Bá Canh,1957-03-0$n,male,,,,'" \
+    "'43,$twin,Moong Thị Kỷ,1958-02-0$n,female,,,,'" \
+    "'44,$child,Lầu Bá Tân,2020-04-0$n,male,,,Vi Thị Hoa,0401809${n}0004'"
+  record "banyan --as centre@central import list$n.csv --json"
+  record "sed -i 's/1957-03/1957-05/' list$n.csv"
+  record "banyan --as centre@central import list$n.csv --update --reason checked --json"
+
+  registrar "duplicate report $wife $twin --reason similar"
+  centre "duplicate merge $wife $twin --reason same $(versions "$wife" "$twin")"
+  registrar "death register $twin --date 2025-06-07 --place 16663"
+  reviewer "duplicate part $wife $twin --reason cousins"
+  centre "person revert $twin $(version "$twin") --reason mistaken --by-court"
+  registrar "marriage register $wife $husband --date 1980-02-03 --issued 1980-02-03"
+  centre "person revert $wife $(version "$wife") --date 1981-02-03 --reason misread --by-court"
+  registrar "person correct $husband --expected-version $(version "$husband") --ethnicity 08" \
+    "--reason request"
+  local event
+  event=$(version "$husband")
+  registrar "person revert $husband $event --reason mistaken --request"
+  centre "person revert $husband $event --reason checked --withdraw"
+  registrar "person revert $husband $event --reason mistaken --request"
+
+  local bar="$child --parent 0401809${n}0004 --reason order"
+  registrar "document bar $bar"
+  registrar "document lift-bar $bar"
+  registrar "document bar $bar"
+  # Tests repeat round 3, by when this day may have passed.
+  if [ "$n" != 3 ]; then
+    centre "unit rename 16663 'Phường Sai $n' --since $(date -d '6 months' +%F)"
+    centre "unit withdraw $(jq .reform <<<"$answer") --reason mistyped"
+  fi
+
+  centre "card configure --image-retention-days 365$n"
+  record "banyan card new-signer signer --dir revoked$n --json"
+  centre "biometric suspend"
+  registrar "card apply $husband"
+  registrar "card capture $husband --images face$n --missing all=unreadable"
+  signers=revoked approve_and_produce "$husband"
+  registrar "card deliver $husband --serial $serial"
+  centre "biometric require"
+  centre "card revoke-signer revoked$n/signer.pem"
+
+  agency "customer add $wife --purpose police$n --name 'Moong Thị Kỷ' --birth-date 1958-02-0$n"
+  agency "customer remove $wife --purpose police$n"
+}
+
+version() {
+  banyan --as centre@central person get "$1" --consistency linearizable --json |
+    jq '[.. | .version? | numbers][0]'
+}
+versions() { echo "--expected-version $(version "$1") --other-version $(version "$2")"; }
+
+mistake_reads() {
+  query "document bars 0402209${1}0034"
+  status=3 lookup "card status 0400579${1}0032"
+  lookup "card get 0400579${1}0032 --history"
+}
+
 # What `families` stored in round $1.
 family_reads() {
   local pin number
@@ -387,6 +456,7 @@ reads() {
     lookup "person find --name 'Lô Văn Tâm' --birth-date 1975-03-0$n"
     family_reads "$n"
     addition_reads "$n"
+    mistake_reads "$n"
     lookup "person get --cmnd 18000000$n"
     lookup "person get 0400719${n}0008"
     lookup "person get 0401609${n}0007"
@@ -505,7 +575,7 @@ other_commands() {
 
   # A configuration with every key. The check fails on a key that it does not know.
   record "cat >$node/all.toml <<END
-node = { name = 'central-1', topology = 'topology.toml', data_dir = 'data', feature_level_max = 3 }
+node = { name = 'central-1', topology = 'topology.toml', data_dir = 'data', feature_level_max = 4 }
 tls = { dir = '../../pki/nodes/central-1', min_version = '1.3' }
 log = { format = 'human', level = 'info' }
 runtime = { raft_threads = 1, edge_threads = 1 }

@@ -148,6 +148,7 @@ agencies 2
 drafts 2
 families 2
 additions 2
+mistakes 2
 record "banyan synth --citizens 4 --seed 2 | banyan --as centre@central import - --pin-later --json"
 record "banyan --as centre@central card get 040150910011 --json"
 cp -r "packages1/$(jq '.cards[0].serial' <<<"$answer")" package

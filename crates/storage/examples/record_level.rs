@@ -1,8 +1,11 @@
-//! Prints the golden scripts and a seeded workload as logs of one feature level, with the state's
-//! digest after each step. Run once per level, at its release: `record_level LEVEL`.
+//! Prints the golden scripts, life histories and a seeded workload as logs of one feature level,
+//! with the state's digest after each step. Run once per level, at its release:
+//! `record_level LEVEL`.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a tool for tests")]
 #![allow(dead_code, reason = "the modules also serve the tests")]
 
+#[path = "../../domain/tests/it/lives/events.rs"]
+mod events;
 #[path = "../../domain/tests/it/fixtures.rs"]
 mod fixtures;
 #[path = "../tests/it/memory.rs"]
@@ -13,19 +16,31 @@ mod replica;
 mod story;
 #[path = "../../domain/tests/it/told.rs"]
 mod told;
+#[path = "../../domain/tests/it/lives/town.rs"]
+mod town;
 #[path = "../../domain/tests/it/words.rs"]
 mod words;
 #[path = "../tests/it/workload.rs"]
 mod workload;
 
 use std::fs;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use banyan_domain::{Envelope, FeatureLevel, Timestamp, View as _};
+use banyan_domain::cards::{CardSettings, CardStep, CardView as _};
+use banyan_domain::internal::{Feature, SignerId};
+use banyan_domain::{Command, Envelope, FeatureLevel, Timestamp, View as _};
 use banyan_storage::{EntryKind, StateView, open, schema};
 use banyan_wire::command::{envelope_from_wire, envelope_to_wire};
+use banyan_wire::record::feed::{Change, CustomerChange, FeedName, FeedUpdate};
 use prost::Message as _;
+
+use self::events::Events;
+use self::story::Registry;
+use self::town::Town;
+use self::words::Given;
+
+const LIVES: u64 = 16;
+const LIFE_STEPS: usize = 60;
 
 fn main() {
     let level = FeatureLevel(std::env::args().nth(1).unwrap().parse().unwrap());
@@ -34,6 +49,8 @@ fn main() {
         let name = path.strip_prefix(&root).unwrap().to_str().unwrap();
         record_script(name, &fs::read_to_string(&path).unwrap(), level);
     }
+    (0..LIVES).for_each(|seed| record_life(seed, level));
+    record_paperwork(level);
     record_workload(level);
 }
 
@@ -48,9 +65,7 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
 }
 
 fn record_script(name: &str, text: &str, level: FeatureLevel) {
-    let mut story = story::Registry::default();
-    let start = [("given", &*format!("feature level {level}"))];
-    story.tell(&start);
+    let mut story = Registry::at(level);
     let mut log = Log::start(name, level);
     for block in text.split("\n\n") {
         let lines = block.lines().take_while(|line| *line != "----");
@@ -59,9 +74,9 @@ fn record_script(name: &str, text: &str, level: FeatureLevel) {
         match fields[..] {
             [] => {}
             [("given", given)] if given.starts_with("feature level") => {
-                story.tell(&start);
+                story.tell(&fields);
                 log.finish();
-                log = Log::start(name, level);
+                log = Log::start(name, story.view.features().unwrap().level);
             }
             [("given", "an upgrade")] => {
                 if log.level() < FeatureLevel::LATEST {
@@ -73,20 +88,152 @@ fn record_script(name: &str, text: &str, level: FeatureLevel) {
                 story.tell(&fields);
                 if given.starts_with("keys") {
                     log.set_key_count(story.view.counters().unwrap().keys);
-                } else {
+                } else if given.starts_with("bucket") {
                     log.step(given);
                 }
             }
             _ => {
-                // At another level than the script's own, a block can name a missing person.
-                let next = catch_unwind(AssertUnwindSafe(|| story.next(&words::Given(&fields))));
-                if let Ok((time, envelope)) = next
-                    && log.commands(time, std::slice::from_ref(&envelope))
-                {
-                    story.run(time, &envelope);
-                }
+                let (time, envelope) = story.next(&Given(&fields));
+                log.send(&mut story, time, envelope);
             }
         }
+    }
+    log.finish();
+}
+
+/// A history with reversals and partings. Every other one starts at an earlier level, and is
+/// upgraded halfway.
+fn record_life(seed: u64, level: FeatureLevel) {
+    let earlier = FeatureLevel(1 + u32::try_from(seed / 2).unwrap() % (level.0 - 1));
+    let first = if seed.is_multiple_of(2) {
+        level
+    } else {
+        earlier
+    };
+    let (mut story, mut log) = (
+        Registry::at(first),
+        Log::start(&format!("life {seed}"), first),
+    );
+    let (mut events, mut town) = (Events::new(seed), Town::default());
+    let mut steps = events.import();
+    for count in 0..LIFE_STEPS {
+        if count == LIFE_STEPS / 2 && first < level {
+            story.tell(&[("given", "an upgrade")]);
+            log.upgrade(4);
+        }
+        for block in steps.iter().flat_map(|step| &step.blocks) {
+            let (time, envelope) = story.next(&Given(&events::fields(block)));
+            log.send(&mut story, time, envelope);
+        }
+        town = town.refreshed(&story.view);
+        steps = vec![events.step(&town, &story.view)];
+        steps.extend(events.amendment(&town, &story.view));
+    }
+    log.finish();
+}
+
+/// What neither scripts nor histories have: an update from a list, a bar, a revoked signer, the
+/// retention of images and a list of customers.
+fn record_paperwork(level: FeatureLevel) {
+    let (mut story, mut log) = (Registry::at(level), Log::start("paperwork", level));
+    let mut send = |line: &str, instead: Option<Command>| {
+        let line = line.replace('#', "of person ");
+        let (time, mut envelope) = story.next(&Given(&words::fields(&line)));
+        if let Some(command) = instead {
+            envelope.command = command;
+        }
+        assert!(log.send(&mut story, time, envelope), "{line}");
+    };
+    let form = "lives-at: 40/412/16663; import: 7; document: COLLECTION_FORM list";
+    send(&format!("RegisterPerson; born: 1990-05-17; {form}/1"), None);
+    send(&format!("RegisterPerson; born: 2015-06-01; {form}/2"), None);
+    send(
+        "CorrectPerson; pin: #1; ethnicity: 02; document: COLLECTION_FORM list/1",
+        None,
+    );
+    send("RecogniseParent; pin: #2; with: #1; on: 2016-01-01", None);
+    for command in ["BarParent", "LiftParentBar", "BarParent"] {
+        send(&format!("{command}; pin: #2; with: #1"), None);
+    }
+    for step in [
+        "ApplyForCard",
+        "CaptureCard",
+        "WithdrawCard",
+        "ApplyForCard",
+        "CaptureCard",
+        "CheckCard",
+    ] {
+        send(&format!("{step}; pin: #1"), None);
+    }
+    for step in ["ApproveCard", "LeaseCard", "ProduceCard", "DeliverCard"] {
+        send(
+            &format!("{step}; pin: #1; as: centre named reviewer@central"),
+            None,
+        );
+    }
+    for settings in [
+        CardSettings {
+            image_retention_days: Some(30),
+            ..Default::default()
+        },
+        CardSettings {
+            revoked_signers: [SignerId(1)].into(),
+            ..Default::default()
+        },
+    ] {
+        // Every card command has the same kind of document.
+        send(
+            "HoldCard; pin: #1",
+            Some(Command::ConfigureCards(Box::new(settings))),
+        );
+    }
+
+    let changes = [
+        CustomerChange {
+            add: vec![1, 2],
+            ..Default::default()
+        },
+        CustomerChange {
+            add: vec![1],
+            ..Default::default()
+        },
+        CustomerChange {
+            expire: vec![1],
+            ..Default::default()
+        },
+        CustomerChange {
+            refuse: vec![2],
+            ..Default::default()
+        },
+        CustomerChange {
+            add: vec![1, 2],
+            ..Default::default()
+        },
+        CustomerChange {
+            allow: vec![2],
+            ..Default::default()
+        },
+        CustomerChange {
+            remove: vec![1],
+            delay_ms: 60_000,
+            ..Default::default()
+        },
+    ];
+    for (revision, change) in (0_u32..).zip(changes) {
+        let change = CustomerChange {
+            list: Some(FeedName {
+                organisation: "finance".into(),
+                id: "tax".into(),
+            }),
+            time_ms: fixtures::NOON.get() + i64::from(revision),
+            ..change
+        };
+        let update = FeedUpdate {
+            revision: revision.into(),
+            change: Some(Change::Customers(change)),
+            ..Default::default()
+        };
+        log.step(&format!("feed {}", hex::encode(update.encode_to_vec())));
     }
     log.finish();
 }
@@ -147,6 +294,28 @@ impl Log {
             self.step(&format!("commands {} {}", time.get(), encoded.join(" ")));
         }
         !encoded.is_empty()
+    }
+
+    /// Records a command that a leader would admit, and returns whether the story accepts it.
+    fn send(&mut self, story: &mut Registry, time: Timestamp, mut envelope: Envelope) -> bool {
+        // The protocol needs the file and the serial, which stories leave out.
+        if let Command::Card(command) = &mut envelope.command
+            && let Some(person) = story.view.person_by_pin(&command.pin).unwrap()
+            && let Some(file) = story.view.latest_card(person).unwrap()
+        {
+            match command.step {
+                CardStep::Capture(_) => command.card = Some(file.id),
+                CardStep::Lease(seconds) if self.level() >= Feature::CardSigners.level() => {
+                    command.step = CardStep::LeaseFor(seconds, SignerId(1));
+                }
+                CardStep::Produce(_) | CardStep::Spoil | CardStep::Deliver => {
+                    command.serial = file.serial();
+                }
+                _ => {}
+            }
+        }
+        self.commands(time, std::slice::from_ref(&envelope))
+            && story.decide(time, &envelope).outcome.result.is_ok()
     }
 
     fn set_key_count(&mut self, count: u64) {

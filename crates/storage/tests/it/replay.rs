@@ -10,10 +10,11 @@ use banyan_domain::FeatureLevel;
 use self::replica::Replica;
 
 /// The BLAKE3 hash of each level's file, so that no tool can replace one unnoticed.
-const FROZEN: [&str; 3] = [
+const FROZEN: [&str; 4] = [
     "391e955928e54f7c006729aab5bbeb9f1107764b71c890f2f2285056831de5b1",
     "8341e823f7b4c65b04782a1518b6c32465230dff130f6ca6061e2b808725ccef",
     "94c9dbbae3d7b67426d4c6b4219f2e27b7c0674ddeb458cef1be8bd79c16813c",
+    "e87a967b031a471bd28a5cac0eda8bde73e27639a2ec2b882ba3b2430c276307",
 ];
 
 #[test]

@@ -4,6 +4,7 @@ use banyan_domain::{FeatureLevel, Pin, PinPage, Position, Timestamp};
 use banyan_storage::{Applied, EntryKind, StateEntry, UpgradeStep, schema};
 use banyan_wire::command::envelope_from_wire;
 use banyan_wire::internal_v1::CommandEnvelope;
+use banyan_wire::record::feed::FeedUpdate;
 use prost::Message as _;
 
 use crate::memory::Memory;
@@ -32,6 +33,10 @@ impl Replica {
                     envelopes: envelopes.collect(),
                     records: Vec::new(),
                 });
+            }
+            ["feed", update] => {
+                let update = FeedUpdate::decode(&hex::decode(update).unwrap()[..]).unwrap();
+                self.apply(EntryKind::Feed(update));
             }
             ["put", key, value] => {
                 let [key, value] = [key, value].map(|it| hex::decode(it).unwrap());
