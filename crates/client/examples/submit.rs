@@ -1,7 +1,6 @@
 //! Registers a birth and reads the new record.
 
-use banyan_client::{Client, Contexts, new_key};
-use banyan_wire::{text, v1};
+use banyan_client::{Client, Contexts, new_key, text, v1};
 
 #[tokio::main]
 #[expect(clippy::print_stdout, reason = "the example shows its result")]

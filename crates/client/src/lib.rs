@@ -40,6 +40,8 @@ mod target;
 mod token;
 mod window;
 
+pub use banyan_domain::{IdempotencyKey, ImportId};
+pub use banyan_wire::v1;
 pub use batch::{BatchSubmitted, Submission};
 pub use client::{Client, Submitted};
 pub use context::{Context, ContextError, ContextFault, ContextParts, Contexts};
@@ -51,3 +53,8 @@ pub use reads::Read;
 pub use scan::Scan;
 pub use target::{Target, UrlFault};
 pub use token::TokenSource;
+
+/// Parses names, dates and places as people type them.
+pub mod text {
+    pub use banyan_wire::text::{date, name, place};
+}

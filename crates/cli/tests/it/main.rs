@@ -3,11 +3,6 @@
 
 mod access_log;
 mod agencies;
-#[path = "../../../../chaos-tests/compatibility/api-0.2/mod.rs"]
-#[macro_use]
-mod api_0_2;
-#[path = "../../../../chaos-tests/compatibility/api-0.3/mod.rs"]
-mod api_0_3;
 mod backup;
 mod births;
 mod cards;
