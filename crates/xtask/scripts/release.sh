@@ -4,8 +4,8 @@
 set -euo pipefail
 target=${1:?usage: release.sh TARGET}
 
-# Release 0.3.0.
-commit=187f93ab3cc5df138b253405b21e92990f08128e
+# Release 0.4.0.
+commit=c180d97e60c6b1864e7b38bd8cc7713b1769f1f1
 
 fail() { echo "release.sh: $*" >&2; exit 1; }
 rocksdb_version() { sed -n '/^name = "librocksdb-sys"/{n;p}' "$1/Cargo.lock"; }

@@ -16,7 +16,7 @@ import zipfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 LAB, PACKAGES = (pathlib.Path(os.environ[name]) for name in ("LAB", "LAB_PACKAGES"))
-RELEASE = "187f93ab"
+RELEASE = "c180d97e"
 VOTERS = (1, 2, 3)
 PROVINCES = {4: ("nghe-an", "40"), 5: ("ha-tinh", "42"), 6: ("thanh-hoa", "38")}
 STORES = """
@@ -203,7 +203,7 @@ def follow_the_old_guide(authority):
 
 
 def adopted():
-    """A cluster from the guide of release 0.3.0 is adopted, upgraded, extended and drilled under load."""
+    """A cluster from the guide of release 0.4.0 is adopted, upgraded, extended and drilled under load."""
     authority = start_s3()
     follow_the_old_guide(authority)
     office, before = Office(), pids(*VOTERS)
@@ -215,7 +215,7 @@ def adopted():
     assert on(4, "ls /etc/banyan/secrets").split() == ["backup.key", "s3.credentials"]
     nothing_changes(*VOTERS, 4)
 
-    step("a province that is added to release 0.3.0 can write")
+    step("a province that is added to release 0.4.0 can write")
     shutil.copy(next(PACKAGES.glob("old/*.deb")), ".")
     append("topology.toml", province(6))
     sh("banyan deploy apply")

@@ -19,10 +19,12 @@ impl FeatureLevel {
     pub const RELEASE_0_2: Self = Self(2);
     /// Release 0.3: families from forms, move requests, voiding, scans and the outbox.
     pub const RELEASE_0_3: Self = Self(3);
-    /// Release 0.4. This level is open: new commands, indexes and rules belong to it.
+    /// Release 0.4: derived families, dated counts, reversals and card signers.
     pub const RELEASE_0_4: Self = Self(4);
+    /// Release 0.5. This level is open: new commands, indexes and rules belong to it.
+    pub const RELEASE_0_5: Self = Self(5);
     /// The highest level that this program supports.
-    pub const LATEST: Self = Self::RELEASE_0_4;
+    pub const LATEST: Self = Self::RELEASE_0_5;
 
     /// The format of data directories and checkpoints that hold data of this level.
     #[must_use]

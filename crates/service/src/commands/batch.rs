@@ -36,8 +36,8 @@ pub(crate) fn check(
 ) -> Result<(), ErrorDetail> {
     let envelope = parse(actor, request, 0)?;
     let (name, needed) = (envelope.command.name(), envelope.feature_level());
-    // A leader of the previous release would drop a new field of a command that it knows.
-    if needed == FeatureLevel::LATEST && name.metadata().level < needed {
+    // A leader of an earlier release would drop a new field of a command that it knows.
+    if name.metadata().level < needed {
         check_enabled(level, needed)?;
     }
     match authorise([units], envelope) {

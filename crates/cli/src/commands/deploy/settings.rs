@@ -300,6 +300,7 @@ impl Package {
         let level = match self.version.get(..4) {
             Some("0.2.") => FeatureLevel::RELEASE_0_2,
             Some("0.3.") => FeatureLevel::RELEASE_0_3,
+            Some("0.4.") => FeatureLevel::RELEASE_0_4,
             _ => return u32::MAX,
         };
         level.0

@@ -16,7 +16,7 @@ use crate::desk::{self, Desk};
 
 /// Keeps the log short, so that a stopped node soon needs a snapshot.
 const SHORT_LOG: &str = "\n[snapshots]\nafter_entries = 100\nkeep_entries = 100\n";
-const OLD_LEVEL: u64 = 3;
+const OLD_LEVEL: u64 = 4;
 
 /// The programs of one version.
 struct Build {
@@ -98,7 +98,7 @@ impl Build {
         let directory = std::env::var_os("BANYAN_OLD_BIN");
         let directory = PathBuf::from(directory.expect("make test-upgrade sets BANYAN_OLD_BIN"));
         Self {
-            version: "0.3.0",
+            version: "0.4.0",
             banyan: directory.join("banyan"),
             banyand: directory.join("banyand"),
         }
