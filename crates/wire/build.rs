@@ -73,6 +73,7 @@ const WITH_DEBUG: &[&str] = &[
     "v1.NewMember",
     "v1.OutboxStatus",
     "v1.Probe",
+    "v1.RepairCount",
     "v1.SharedKey",
     "v1.StatusResponse",
     "v1.Stop",

@@ -114,6 +114,7 @@ pub mod internal {
     pub use crate::apply::has_drifted;
     pub use crate::apply::migrate_to;
     pub use crate::apply::migration::PRINCIPAL as UPGRADE_PRINCIPAL;
+    pub use crate::apply::migration::Repair;
     pub use crate::apply::registers::open_work::{
         WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
         task_entry,

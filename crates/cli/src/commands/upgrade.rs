@@ -46,6 +46,18 @@ struct Progress {
     /// Present during a migration.
     #[serde(skip_serializing_if = "Option::is_none")]
     records_migrated: Option<u64>,
+    /// What all upgrades of this registry have changed. Empty below feature level 5.
+    repairs: Vec<Repair>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Repair {
+    /// A stable name, listed in docs/changes.md.
+    kind: String,
+    /// The feature level whose migration makes the repair.
+    level: u32,
+    /// The records that it has changed.
+    records: u64,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -96,7 +108,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
 async fn status(global: &Global, session: &Session) -> Result<Exit, Failure> {
     let response = session.client.upgrade_status(session.any_node()?).await;
     let response = response.map_err(failure)?.answer;
-    let mut progress = Progress::from(response.progress.unwrap_or_default());
+    let mut progress = Progress::from(response.progress.clone().unwrap_or_default());
     // A leader that is not upgraded yet does not know the new level.
     progress.latest_level = progress.latest_level.max(highest_level(&response));
     let levels = response.members.iter().map(|it| it.feature_level_max);
@@ -161,7 +173,10 @@ fn highest_level(status: &v1::UpgradeStatusResponse) -> u32 {
 /// Refuses to start if the leader runs an older release than another member. It would report its
 /// own latest level as the result.
 fn check_leader(status: &v1::UpgradeStatusResponse) -> Result<(), Failure> {
-    let (progress, highest) = (status.progress.unwrap_or_default(), highest_level(status));
+    let (progress, highest) = (
+        status.progress.clone().unwrap_or_default(),
+        highest_level(status),
+    );
     if progress.migrating || highest <= progress.latest_level {
         return Ok(());
     }
@@ -194,6 +209,17 @@ impl From<v1::UpgradeProgress> for Progress {
             latest_level: progress.latest_level,
             records: progress.records,
             records_migrated: progress.migrating.then_some(progress.records_migrated),
+            repairs: progress.repairs.into_iter().map(Repair::from).collect(),
+        }
+    }
+}
+
+impl From<v1::RepairCount> for Repair {
+    fn from(count: v1::RepairCount) -> Self {
+        Self {
+            kind: count.kind,
+            level: count.level,
+            records: count.records,
         }
     }
 }
@@ -234,7 +260,25 @@ impl Progress {
             }
             None => format!("Not every member is ready for level {latest}."),
         };
-        format!("The cluster is at feature level {level}. {next}")
+        let repairs = self.repairs();
+        format!("The cluster is at feature level {level}. {next}{repairs}")
+    }
+
+    fn repairs(&self) -> String {
+        if self.repairs.is_empty() {
+            return String::new();
+        } else if self.repairs.iter().all(|repair| repair.records == 0) {
+            return "\nNo upgrade has changed a record.".to_owned();
+        }
+        let mut table = table(["repair", "level", "records"]);
+        for repair in self.repairs.iter().filter(|repair| repair.records > 0) {
+            let (level, records) = (repair.level.to_string(), repair.records.to_string());
+            table.add_row([repair.kind.escape_debug().to_string(), level, records]);
+        }
+        format!(
+            "\n\nRecords that this and earlier upgrades have changed (see docs/changes.md):\n{}",
+            text_of(&table)
+        )
     }
 }
 

@@ -1,6 +1,7 @@
 //! A record's versions, each with its differences from the one before.
 
 use axum::extract::Path;
+use banyan_domain::internal::Repair;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Markup, html};
 
@@ -91,16 +92,16 @@ pub(super) async fn read_page(
 
 /// The message that describes a version made by an upgrade, whose stored texts are English.
 fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
-    let level = source
-        .document
-        .as_ref()?
-        .number
-        .strip_prefix("feature level ")?;
-    (source.principal == "upgrade").then(|| match level {
-        "2" => "counter.upgrade_places",
-        _ if source.reason.starts_with("filled from ") => "counter.upgrade_merge",
-        _ => "counter.upgrade_family",
-    })
+    let document = &source.document.as_ref()?.number;
+    match Repair::decode(&source.principal, document, &source.reason)? {
+        Repair::WardQualified => Some("counter.upgrade_places"),
+        Repair::MergeCompleted => Some("counter.upgrade_merge"),
+        Repair::FamilyLinked | Repair::FamilyDerived => Some("counter.upgrade_family"),
+        Repair::ChangeRestored => Some("counter.upgrade_change"),
+        Repair::NationalityRestored => Some("counter.upgrade_nationality"),
+        // It is shown as the officer's own request.
+        Repair::VoidRequested => None,
+    }
 }
 
 /// Whether a command was about somebody else, and changed this record only as a consequence.
@@ -247,7 +248,12 @@ mod tests {
     #[test]
     fn only_versions_from_an_upgrade_are_described_as_such() {
         for (principal, level, reason, expected) in [
-            ("upgrade", 2, "", Some("counter.upgrade_places")),
+            (
+                "upgrade",
+                2,
+                "added the parent unit of a ward whose code was reused",
+                Some("counter.upgrade_places"),
+            ),
             (
                 "upgrade",
                 3,

@@ -131,7 +131,10 @@ fn follow_deletion<V: View>(
     let (command, reason) = match request.map(|it| it.provenance.actor.principal) {
         None if deletes => {
             version.request_void();
-            (CommandName::RequestVoid, "deleted by another system")
+            (
+                CommandName::RequestVoid,
+                super::migration::Repair::VoidRequested.reason(),
+            )
         }
         Some(author) if !deletes && author == work.envelope.actor.principal => {
             version.withdraw_void();

@@ -12,9 +12,11 @@ mod kinship;
 pub(super) mod legacy;
 mod marriages;
 mod members;
+mod nationality;
 mod parents;
 
 pub(super) use members::listed_tie;
+pub(super) use nationality::lacks_nationality;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -70,6 +72,16 @@ pub(super) fn follow<V: View>(
 pub(super) fn repair<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
     let mut change = Change::default();
     Family::new(work, &mut change).follow_record(person)?;
+    Ok(change)
+}
+
+/// Like [`repair`], for the nationalities of a record's relatives alone.
+pub(super) fn restore_nationalities<V: View>(
+    work: &Work<'_, V>,
+    person: PersonId,
+) -> Result<Change, ViewFault> {
+    let mut change = Change::default();
+    Family::new(work, &mut change).follow_nationalities(person)?;
     Ok(change)
 }
 

@@ -194,11 +194,6 @@ pub(super) fn fill<V: View>(
     Ok(Ok(()))
 }
 
-/// The reason of the version by which the migration completes an earlier merge.
-pub(super) fn completion_reason(closed: PersonId) -> String {
-    format!("filled from R{closed}, which was merged into this record")
-}
-
 /// Fills a record that a merge below feature level 3 left as it was. What has changed since the
 /// merge stays, and so does an address: no officer is there to choose.
 pub(super) fn complete<V: View>(
@@ -265,7 +260,7 @@ fn filled_by<'a>(
     merged: VersionNumber,
     closed: PersonId,
 ) -> VersionNumber {
-    let reason = completion_reason(closed);
+    let reason = super::migration::Repair::completion_reason(closed);
     let completed = versions.into_iter().find(|it| {
         let source = &it.provenance;
         it.version > merged

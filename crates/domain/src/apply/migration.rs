@@ -2,7 +2,10 @@
 
 mod deletions;
 mod indexes;
+mod repair;
 mod timeline;
+
+pub use repair::Repair;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -28,8 +31,7 @@ use crate::{
 
 /// The principal of the versions that a migration makes.
 pub const PRINCIPAL: &str = "upgrade";
-const DERIVED: &str = "derived the family from the entered facts";
-const LINKED: &str = "linked the relatives and household that forms name";
+const DERIVED: &str = Repair::FamilyDerived.reason();
 
 /// Migrates a range of records to `target` from the level before it.
 ///
@@ -48,7 +50,12 @@ pub fn migrate_to(
             let mut recounted = indexes::migrate(view, persons.clone())?;
             recounted.extend(timeline::migrate(view, position, persons.clone())?);
             let recounted = deletions::migrate(view, position, persons.clone(), recounted)?;
-            repair_families(view, position, persons, recounted)
+            let repair = Repair::FamilyDerived;
+            repair_families(view, position, persons, recounted, repair)
+        }
+        FeatureLevel::RELEASE_0_5 => {
+            let repair = Repair::NationalityRestored;
+            repair_families(view, position, persons, Vec::new(), repair)
         }
         _ => Ok(Vec::new()),
     }
@@ -145,8 +152,8 @@ pub fn migrate_families(
                 .transpose()?
                 .flatten();
             let reason = closed.as_ref().map_or_else(
-                || LINKED.to_owned(),
-                |it| merged_fields::completion_reason(it.person),
+                || Repair::FamilyLinked.reason().to_owned(),
+                |it| Repair::completion_reason(it.person),
             );
             let envelope = envelope(&record, time, features, &reason)?;
             let work = &work(&view, &envelope, position, features)?;
@@ -173,13 +180,21 @@ pub fn migrate_families(
 }
 
 /// Adds a version to each record of a range that differs from its derivation, after `mutations`.
+/// Level 5 derives only the relatives' nationalities.
 fn repair_families(
     view: &impl View,
     position: Position,
     persons: Range<u64>,
     mut mutations: Vec<Mutation>,
+    repair: Repair,
 ) -> Result<Vec<Mutation>, ViewFault> {
-    let features = migrated(view, Feature::DerivedFamily.level(), &persons)?;
+    let is_whole = repair == Repair::FamilyDerived;
+    let is_due = if is_whole {
+        has_family
+    } else {
+        families::lacks_nationality
+    };
+    let features = migrated(view, repair.level(), &persons)?;
     let mut view = OverlayView::new(view);
     view.absorb(mutations.clone());
     let time = view.counters()?.last_time;
@@ -188,12 +203,16 @@ fn repair_families(
         .filter(|it| matches!(it, Mutation::AppendAudit(_)));
     let mut ordinal = audited.fold(0, |count, _| count + 1);
     for person in persons.map(PersonId) {
-        let Some(record) = view.version(person)?.filter(has_family) else {
+        let Some(record) = view.version(person)?.filter(is_due) else {
             continue;
         };
-        let envelope = envelope(&record, time, features, DERIVED)?;
+        let envelope = envelope(&record, time, features, repair.reason())?;
         let work = &work(&view, &envelope, position, features)?;
-        let change = families::repair(work, person)?;
+        let change = if is_whole {
+            families::repair(work, person)?
+        } else {
+            families::restore_nationalities(work, person)?
+        };
         if let Some(first) = change.records.first().map(|it| it.after.person) {
             let made = commit(work, ordinal, change, first)?;
             view.absorb(made.clone());
@@ -362,12 +381,7 @@ fn correct_places(
     let Some((current, data)) = versions.first().zip(corrected(view, units, &versions)?) else {
         return Ok(Vec::new());
     };
-    let envelope = envelope(
-        current,
-        time,
-        features,
-        "added the parent unit of a ward whose code was reused",
-    )?;
+    let envelope = envelope(current, time, features, Repair::WardQualified.reason())?;
     let work = &work(view, &envelope, position, features)?;
     let successor = |before: &PersonVersion, data| PersonVersion {
         data: Arc::new(data),
@@ -404,7 +418,7 @@ fn envelope(
     reason: &str,
 ) -> Result<Envelope, ViewFault> {
     let unreadable = |fault: ValueFault| ViewFault::Unreadable(fault.to_string());
-    let number = format!("feature level {}", features.required());
+    let number = format!("{}{}", repair::DOCUMENT, features.required());
     Ok(Envelope {
         actor: Actor {
             principal: Principal::new(PRINCIPAL).map_err(unreadable)?,

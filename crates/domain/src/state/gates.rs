@@ -151,6 +151,11 @@ features! {
     ExemptionByCommune: RELEASE_0_4, Enabled;
     /// A guardianship or adoption cannot begin before another one has ended.
     CareByDate: RELEASE_0_4, Enabled;
+
+    /// A registered spouse, parent or guardian shows a nationality that the form left out.
+    RelativeNationality: RELEASE_0_5, Migration;
+    /// The state counts the records that each kind of repair has changed.
+    RepairCounts: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -13,6 +13,7 @@ mod feeds;
 mod past;
 mod reversals;
 mod town;
+mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

@@ -41,5 +41,6 @@ mod second_number;
 mod story;
 mod told;
 mod truth;
+mod upgrade_law;
 mod watched;
 mod words;

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use banyan_consensus::MemberStatus;
 use banyan_consensus::network::PeerVersion;
+use banyan_domain::internal::{Feature, Repair};
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_storage::UpgradeStep;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{
-    ErrorDetail, FinalizeUpgradeRequest, MemberVersion, UpgradeProgress, UpgradeStatusRequest,
-    UpgradeStatusResponse,
+    ErrorDetail, FinalizeUpgradeRequest, MemberVersion, RepairCount, UpgradeProgress,
+    UpgradeStatusRequest, UpgradeStatusResponse,
 };
 use futures::future::join_all;
 
@@ -133,7 +134,7 @@ pub(crate) async fn require_level(
     context: &CallContext,
     needed: FeatureLevel,
 ) -> Result<(), ErrorDetail> {
-    if needed == FeatureLevel::FIRST || local_progress(service)?.level >= needed.0 {
+    if needed == FeatureLevel::FIRST || local_level(service)? >= needed {
         return Ok(());
     }
     let level = confirmed_progress(service, context).await?.level;
@@ -173,6 +174,12 @@ async fn catch_up(service: &Service, context: &CallContext) -> Result<(), ErrorD
     reached.await.map_err(|error| barrier_detail(&error))
 }
 
+fn local_level(service: &Service) -> Result<FeatureLevel, ErrorDetail> {
+    let features = service.view()?.features();
+    let features = features.map_err(|fault| errors::view_detail(&service.stores.fault(), fault))?;
+    Ok(features.level)
+}
+
 pub(super) fn local_progress(service: &Service) -> Result<UpgradeProgress, ErrorDetail> {
     let view = service.view()?;
     let unreadable = |fault| errors::view_detail(&service.stores.fault(), fault);
@@ -185,7 +192,18 @@ pub(super) fn local_progress(service: &Service) -> Result<UpgradeProgress, Error
             .used_through(it.migrated),
         None => 0,
     };
+    let mut repairs = Vec::new();
+    if Feature::RepairCounts.is_on(features) {
+        for &repair in Repair::ALL {
+            repairs.push(RepairCount {
+                kind: repair.label().to_owned(),
+                level: repair.level().0,
+                records: view.repaired(repair).map_err(unreadable)?,
+            });
+        }
+    }
     Ok(UpgradeProgress {
+        repairs,
         level: features.level.0,
         latest_level: FeatureLevel::LATEST.0,
         migrating: features.migration.is_some(),

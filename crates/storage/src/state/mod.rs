@@ -34,6 +34,7 @@ mod offices;
 mod readers;
 mod recent;
 mod records;
+mod repairs;
 mod reservations;
 pub mod schema;
 mod scrub;

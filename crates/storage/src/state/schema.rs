@@ -11,6 +11,7 @@
 //! | | | META units | 0x04 | reforms 4, BLAKE3 over the first list and all of them 32; absent: no reform |
 //! | | | META features | 0x05 | level 4, target of the migration 4 (zero: none), records migrated 8; absent: level 1 |
 //! | | | META backfill | 0x06 | the next key to index by officer or area; only during the migration to level 4 |
+//! | | | META repairs | 0x07, kind of repair 1 | records 8; from level 5 |
 //! | 0x02 | markers | REFORM | number 4, from 1 | `StoredReform` |
 //! | 0x03 | markers | WITHDRAWAL | number of the reform 4 | `StoredWithdrawal` |
 //! | 0x10 | versions | VERSION | person 8, complement of the version 4 (newest first) | `StoredVersion` |

@@ -79,6 +79,8 @@ impl UpgradeStep {
             is_complete &= offices.backfill(view, limit, is_complete, changes)?;
             offices.finish(changes);
             index_work(view, first, progress, mutations, changes)?;
+        } else if target == Feature::RepairCounts.level() {
+            view.count_repairs(first..migrated + 1, mutations, changes)?;
         }
         let migration = (!is_complete).then_some(progress);
         let level = if migration.is_some() { level } else { target };

@@ -6,7 +6,11 @@ mod release;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use banyan_storage::{FirstStart, Identity, Stores, codec, schema};
+use banyan_domain::internal::Repair;
+use banyan_domain::{FeatureLevel, Position, View as _};
+use banyan_storage::{
+    EntryKind, FirstStart, Identity, StateEntry, StateView, Stores, UpgradeStep, codec, schema,
+};
 use banyan_wire::record::decode_access;
 use rocksdb::{DB, IteratorMode, Options};
 use serde_json::{Value, json};
@@ -14,6 +18,8 @@ use serde_json::{Value, json};
 use self::release::RELEASES;
 use crate::fixture::{open, options};
 use crate::install::{install, transfer};
+use crate::memory::Memory;
+use crate::upgrade_law;
 
 /// Leaves out `FULL_PAGES`, which takes 576 persons, and `RAW_VALUE`, which only benchmarks write.
 #[test]
@@ -79,8 +85,16 @@ fn fixtures_hold_the_record_types_of_their_level() {
         ("scans and imports", 0xc0..=0xc2),
         ("outcomes", 0xc4..=0xc4),
     ];
+    let of_level_4 = [
+        ("withdrawn reforms", 0x03..=0x03),
+        ("image retention", 0x4c..=0x4c),
+        ("bars on parents", 0x66..=0x66),
+        ("revoked signers", 0x97..=0x97),
+        ("open work and office indexes", 0xd0..=0xd4),
+    ];
     for release in &RELEASES[1..] {
         let newer = of_level_3.iter().filter(|_| release.0 >= "format-13");
+        let newer = newer.chain(of_level_4.iter().filter(|_| release.0 >= "format-14"));
         let folder = tempfile::tempdir().unwrap();
         let state = raw_records(&release.unpack(folder.path()).join("state/1"));
         for (group, tags) in groups.iter().chain(newer).cloned() {
@@ -110,6 +124,37 @@ fn released_checkpoints_verify_and_install() {
             examined.finished && examined.breaches.is_empty(),
             "{examined:?}"
         );
+    }
+}
+
+#[test]
+fn an_upgrade_changes_released_records_only_by_the_repairs_that_it_counts() {
+    for release in RELEASES {
+        let folder = tempfile::tempdir().unwrap();
+        let state = raw_records(&release.unpack(folder.path()).join("state/1"));
+        let mut memory = Memory(state.into_iter().collect());
+        let before = StateView::over(memory.clone());
+        let (target, mut applied) = (FeatureLevel::LATEST, before.applied().unwrap());
+        while StateView::over(memory.clone()).features().unwrap().level < target {
+            let last = applied.unwrap().position;
+            let position = Position {
+                index: last.index + 1,
+                ..last
+            };
+            let kind = EntryKind::Upgrade(UpgradeStep { target, records: 7 });
+            memory.apply(&mut applied, StateEntry { position, kind });
+        }
+        let after = StateView::over(memory);
+        let counts = upgrade_law::check(&before, &after).unwrap();
+        assert!(!counts.is_empty(), "{release:?}");
+        for repair in Repair::ALL {
+            let expected = counts.get(repair).copied().unwrap_or(0);
+            assert_eq!(
+                after.repaired(*repair),
+                Ok(expected),
+                "{release:?}: {repair:?}"
+            );
+        }
     }
 }
 

@@ -36,5 +36,7 @@ mod taken_over;
 mod time;
 mod transitions;
 mod upgrade;
+#[path = "../../../domain/tests/it/upgrade_law.rs"]
+mod upgrade_law;
 mod work;
 mod workload;

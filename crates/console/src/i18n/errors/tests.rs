@@ -1,5 +1,8 @@
 //! Every error that a page can meet has a translation, whatever its English message says.
 
+#[path = "../../../../../chaos-tests/compatibility/pin.rs"]
+mod pin;
+
 use std::fmt::Debug;
 use std::path::Path;
 
@@ -31,9 +34,13 @@ fn declared(source: &str, name: &str, family: &str) -> Vec<String> {
         .collect()
 }
 
-#[test]
-fn every_rejection_rule_denial_and_fault_is_translated() {
-    let (domain, service) = (source_of("domain/src"), source_of("service/src"));
+/// The reason codes of rules, denials and faults, and those that the service names.
+fn reason_codes() -> Vec<String> {
+    let domain = source_of("domain/src");
+    let service = ["service/src", "outbox/src", "wire/src/record"]
+        .map(source_of)
+        .concat()
+        + include_str!("../../../../wire/src/lists.rs");
     let mut all = [
         family("rule", law::Rule::ALL),
         family("merge", MergeObstacle::ALL),
@@ -69,6 +76,12 @@ fn every_rejection_rule_denial_and_fault_is_translated() {
         all.extend(literals.filter_map(|it| Some(it.split_once('"')?.0.to_owned())));
     }
     assert!(all.iter().any(|it| it == "denial.own_affair"));
+    all
+}
+
+#[test]
+fn every_rejection_rule_denial_and_fault_is_translated() {
+    let all = reason_codes();
     let rejections = Code::ALL.iter().filter(|it| it.kind() == Kind::Rejection);
     let keys = all
         .iter()
@@ -76,6 +89,21 @@ fn every_rejection_rule_denial_and_fault_is_translated() {
         .chain(rejections.map(|it| it.name().to_owned()));
     let missing = Vec::from_iter(keys.filter(|key| Language::Vietnamese.find(key).is_none()));
     assert!(missing.is_empty(), "{missing:#?}");
+}
+
+/// Most reason codes are made from the names of variants, so a rename would change the API.
+mod compatibility {
+    use super::*;
+
+    #[test]
+    fn reason_codes_only_grow() {
+        let rejections = Code::ALL.iter().filter(|it| it.kind() == Kind::Rejection);
+        let own = rejections.map(|code| code.name().to_lowercase());
+        pin::assert_only_grows(
+            "reasons.txt",
+            &reason_codes().into_iter().chain(own).collect(),
+        );
+    }
 }
 
 #[test]

@@ -90,11 +90,12 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Derives one stored record. Whatever stays in the change had drifted. An upgrade also
-    /// matches its form with a household again.
+    /// Derives one stored record. Whatever stays in the change had drifted. The upgrade that
+    /// introduces the derivation also matches its form with a household again.
     pub(super) fn follow_record(mut self, person: PersonId) -> Result<(), ViewFault> {
         let at = self.stage(person)?;
-        if self.work.features.migration.is_some() && self.after(at).data.household.is_some() {
+        let is_upgrade = self.work.features.level < Feature::DerivedFamily.level();
+        if is_upgrade && self.after(at).data.household.is_some() {
             if self.has_appointed_head(at)? || self.has_other_relation(at)? {
                 self.enter_appointment()?;
             } else if self.after(at).residence.is_none() || !self.after(at).findings.is_empty() {
@@ -104,6 +105,18 @@ impl<V: View> Family<'_, V> {
         self.queue(at);
         self.derive()?;
         self.recheck_kinship(Vec::new())?;
+        self.drop_unchanged();
+        Ok(())
+    }
+
+    /// Adds the nationalities that a stored record's relatives lack, and changes nothing else.
+    pub(super) fn follow_nationalities(mut self, person: PersonId) -> Result<(), ViewFault> {
+        let own = self.stage(person)?;
+        let mut data = Arc::clone(&self.open[own].shown);
+        self.show_nationalities(own, &mut data)?;
+        for at in 0..self.open.len() {
+            self.close(at, (at == own).then(|| Arc::clone(&data)));
+        }
         self.drop_unchanged();
         Ok(())
     }
@@ -235,6 +248,7 @@ impl<V: View> Family<'_, V> {
             self.show_parents(at, &mut data)?;
             self.show_guardian(at, &mut data)?;
             self.show_marriage(at, &mut data)?;
+            self.show_nationalities(at, &mut data)?;
             self.show_household(at, &mut data)?;
             shown.push((at, data));
         }

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The fields that name a relative, and the link from which each is derived.
-const RELATIVES: [(PersonField, Role); 4] = [
+pub(super) const RELATIVES: [(PersonField, Role); 4] = [
     (PersonField::Spouse, Role::Spouse),
     (PersonField::Father, Role::Parent),
     (PersonField::Mother, Role::Parent),
@@ -26,7 +26,7 @@ pub(super) fn marriage(data: &PersonData) -> (Option<MaritalStatus>, Option<&Rel
     (data.marital_status, data.spouse.as_ref())
 }
 
-fn relative(data: &PersonData, field: PersonField) -> Option<&RelatedPerson> {
+pub(super) fn relative(data: &PersonData, field: PersonField) -> Option<&RelatedPerson> {
     match data.value(field) {
         FieldValue::Relative(named) => named,
         _ => None,

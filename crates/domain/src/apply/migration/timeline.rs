@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::{commit, envelope, migrated, work};
+use super::{Repair, commit, envelope, migrated, work};
 use crate::apply::change::Change;
 use crate::apply::indexer::Indexer;
 use crate::apply::statistics::Deltas;
@@ -17,7 +17,7 @@ use crate::{
     View, ViewFault,
 };
 
-const REASON: &str = "restored the change with the latest effective date";
+const REASON: &str = Repair::ChangeRestored.reason();
 
 /// Migrates a range of records. Its audit records take the ordinals from 0.
 pub(super) fn migrate(

@@ -1,0 +1,134 @@
+//! The law of upgrades: no field of any record changes, except by a repair that the changes page
+//! names, and no repair makes a record say less.
+
+use std::collections::BTreeMap;
+
+use banyan_domain::internal::Repair;
+use banyan_domain::{
+    FIELDS, FieldValue, PersonData, PersonField, PersonId, PersonVersion, RelatedPerson,
+    RelationshipRole, VersionNumber, View,
+};
+
+/// Compares two states of one registry. Returns how many records each repair has changed.
+pub(crate) fn check(
+    before: &impl View,
+    after: &impl View,
+) -> Result<BTreeMap<Repair, u64>, String> {
+    let mut counts = BTreeMap::new();
+    for person in (1..before.counters().unwrap().next_person).map(PersonId) {
+        let Some(old) = before.version(person).unwrap() else {
+            continue;
+        };
+        let new = after.version(person).unwrap().unwrap();
+        let at = |number| {
+            after
+                .version_at(person, VersionNumber(number))
+                .unwrap()
+                .unwrap()
+        };
+        let fail = |what: String| Err(format!("person {person}: {what}"));
+        for number in 1..=old.version.get() {
+            if before.version_at(person, VersionNumber(number)).unwrap() != Some(at(number)) {
+                return fail(format!("version {number} was rewritten"));
+            }
+        }
+        let mut repairs = Vec::new();
+        for number in old.version.get()..new.version.get() {
+            let (from, to) = (at(number), at(number + 1));
+            let Some(repair) = Repair::of(&to) else {
+                return fail(format!("version {} is no repair", to.version));
+            };
+            if (from.pin, &from.death, &from.officer) != (to.pin, &to.death, &to.officer) {
+                return fail(format!("{repair:?} changed more than the data"));
+            }
+            let mut fields = FIELDS.iter().map(|info| info.field);
+            if let Some(field) =
+                fields.find(|field| !may_change(repair, *field, &from.data, &to.data))
+            {
+                return fail(format!("{repair:?} changed {field:?}"));
+            }
+            repairs.push(repair);
+        }
+        if let Some(info) = FIELDS.iter().find(|info| is_poorer(info.field, &old, &new)) {
+            return fail(format!(
+                "{repairs:?} dropped something from {:?}",
+                info.field
+            ));
+        }
+        repairs.sort();
+        repairs.dedup();
+        for repair in repairs {
+            *counts.entry(repair).or_default() += 1;
+        }
+    }
+    Ok(counts)
+}
+
+/// What the changes page allows each repair.
+fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &PersonData) -> bool {
+    use PersonField::{CurrentResidence, Household, MaritalStatus, PermanentResidence};
+    let (old, new) = (from.value(field), to.value(field));
+    let is_family = matches!(old, FieldValue::Relative(_))
+        || [
+            MaritalStatus,
+            Household,
+            PermanentResidence,
+            CurrentResidence,
+        ]
+        .contains(&field);
+    old == new
+        || match repair {
+            Repair::WardQualified => matches!(old, FieldValue::Place(_) | FieldValue::Stay(_)),
+            Repair::MergeCompleted | Repair::ChangeRestored => true,
+            Repair::FamilyLinked | Repair::FamilyDerived => is_family,
+            Repair::VoidRequested => false,
+            Repair::NationalityRestored => match (old, new) {
+                (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
+                    let nationality = None;
+                    *old == RelatedPerson {
+                        nationality,
+                        ..new.clone()
+                    }
+                }
+                _ => false,
+            },
+        }
+}
+
+/// Whether a field has lost its value or a detail, other than with a link that has ended.
+fn is_poorer(field: PersonField, old: &PersonVersion, new: &PersonVersion) -> bool {
+    let has_ended = |tie| {
+        new.links
+            .iter()
+            .any(|link| link.tie == tie && !link.holds())
+    };
+    match (old.data.value(field), new.data.value(field)) {
+        (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
+            lacks_detail(old, new)
+        }
+        (FieldValue::Household(Some(old)), FieldValue::Household(Some(new))) => {
+            old.number().is_some() && new.number().is_none()
+                || old
+                    .head()
+                    .zip(new.head())
+                    .is_some_and(|(old, new)| lacks_detail(old, new))
+        }
+        (before, after) if before.is_empty() || !after.is_empty() => false,
+        _ => !match field {
+            PersonField::Spouse | PersonField::MaritalStatus => has_ended(RelationshipRole::Spouse),
+            PersonField::Father | PersonField::Mother => {
+                has_ended(RelationshipRole::Parent) || has_ended(RelationshipRole::AdoptiveParent)
+            }
+            PersonField::LegalRepresentative => has_ended(RelationshipRole::Guardian),
+            _ => false,
+        },
+    }
+}
+
+fn lacks_detail(old: &RelatedPerson, new: &RelatedPerson) -> bool {
+    let is_same = old.name == new.name || old.pin.is_some() && old.pin == new.pin;
+    is_same
+        && (old.pin.is_some() && new.pin.is_none()
+            || old.cmnd.is_some() && new.cmnd.is_none()
+            || old.nationality.is_some() && new.nationality.is_none())
+}
