@@ -409,7 +409,7 @@ version() {
 versions() { echo "--expected-version $(version "$1") --other-version $(version "$2")"; }
 
 mistake_reads() {
-  query "document bars 0402209${1}0034"
+  record "banyan --as centre@central document bars 0402209${1}0034 --json"
   status=3 lookup "card status 0400579${1}0032"
   lookup "card get 0400579${1}0032 --history"
 }

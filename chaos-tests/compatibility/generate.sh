@@ -108,7 +108,7 @@ sites.recovery.dir = "../../images/recovery"
 allow = ["http://127.0.11.1:9800/"]
 key_file = "../../webhooks.key"
 [snapshots]
-after_entries = 400
+after_entries = 700
 keep_entries = 100
 [access_log]
 archive_after = "1s"
