@@ -2,7 +2,18 @@
 
 use std::sync::Arc;
 
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
+
+/// Replaces the default resolver, which uses the runtime's blocking pool.
+struct Resolver;
+
+impl Resolve for Resolver {
+    fn resolve(&self, name: Name) -> Resolving {
+        let found = crate::dns::resolve(name.as_str().to_owned());
+        Box::pin(async move { Ok(Box::new(found.await?) as Addrs) })
+    }
+}
 
 /// Starts a client that contacts only the host it is given: it ignores proxy variables and follows
 /// no redirect, either of which could send credentials or personal data elsewhere.
@@ -11,6 +22,7 @@ pub fn client(tls: ClientConfig) -> reqwest::ClientBuilder {
         .tls_backend_preconfigured(tls)
         // Common firewall rules block requests without one.
         .user_agent(concat!("banyan/", env!("CARGO_PKG_VERSION")))
+        .dns_resolver(Resolver)
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())
 }

@@ -1,9 +1,15 @@
 //! File and network code that several crates need and that is easy to get subtly wrong.
 #![deny(missing_docs)]
 
+#[cfg(feature = "blocking")]
+pub mod blocking;
+#[cfg(feature = "blocking")]
+pub mod dns;
 pub mod durable;
 #[cfg(feature = "https")]
 pub mod https;
+#[cfg(feature = "blocking")]
+pub mod output;
 #[cfg(feature = "pkcs11")]
 pub mod pkcs11;
 #[cfg(feature = "revocation")]
