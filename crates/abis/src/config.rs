@@ -1,5 +1,7 @@
 //! The configuration file.
 
+#![expect(clippy::disallowed_methods, reason = "runs before serving")]
+
 use std::fs;
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};

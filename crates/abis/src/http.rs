@@ -30,10 +30,14 @@ pub(crate) enum Caller {
 
 pub(crate) async fn respond(shared: Arc<Shared>, caller: Caller, request: Request) -> Response {
     let started = Instant::now();
-    let (allowed, route) = match &caller {
+    let (allowed, route) = match caller {
         Caller::Monitor => (Ok(()), None),
         Caller::Peer(chain) => (
-            shared.tls.authorise(chain),
+            shared
+                .tls
+                .read(move |it| it.authorise(&chain))
+                .await
+                .flatten(),
             api::route(request.method().as_str(), request.uri().path()),
         ),
     };
@@ -41,11 +45,7 @@ pub(crate) async fn respond(shared: Arc<Shared>, caller: Caller, request: Reques
     let result = match (allowed, route) {
         (Err(failure), _) => Err(failure),
         (Ok(()), Some(route)) => call(&shared, route, request).await,
-        (Ok(()), None) => {
-            shared
-                .blocking(move |shared| monitor::page(shared, &request))
-                .await
-        }
+        (Ok(()), None) => monitor::page(&shared, request).await,
     };
     let response = result.into_response();
     shared

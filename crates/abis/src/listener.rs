@@ -70,7 +70,7 @@ pub(crate) async fn accept(shared: Arc<Shared>, listener: TcpListener, port: Por
 }
 
 async fn serve_tls(shared: &Arc<Shared>, stream: TcpStream) {
-    let acceptor = match shared.tls.load() {
+    let acceptor = match shared.tls.current().await {
         Ok((config, _)) => TlsAcceptor::from(Arc::new(config)),
         Err(error) => return tracing::error!(%error, "cannot accept a connection"),
     };

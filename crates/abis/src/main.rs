@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use banyan_abis::{Config, Server, StartError};
+use banyan_io::output;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use nix::sys::resource::{Resource, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
@@ -43,10 +44,14 @@ enum Command {
 
 fn main() -> ExitCode {
     banyan_card::internal::isolate_images();
-    let Err(error) = run(Arguments::parse()) else {
+    let result = run(Arguments::parse());
+    if let Err(error) = &result {
+        output::print(format_args!("banyan-abis: {error:#}"));
+    }
+    output::flush();
+    let Err(error) = result else {
         return ExitCode::SUCCESS;
     };
-    let _ = writeln!(io::stderr(), "banyan-abis: {error:#}");
     ExitCode::from(match error.downcast_ref() {
         Some(StartError::Config { .. } | StartError::Models(_)) => 3,
         Some(StartError::Data { .. }) => 4,
@@ -56,6 +61,7 @@ fn main() -> ExitCode {
     })
 }
 
+#[expect(clippy::disallowed_methods, reason = "prints only when not serving")]
 fn run(arguments: Arguments) -> anyhow::Result<()> {
     let mut output = Vec::new();
     match arguments.command {
@@ -86,7 +92,7 @@ async fn serve(config: &Path) -> anyhow::Result<()> {
     tracing_subscriber::fmt()
         .json()
         .flatten_event(true)
-        .with_writer(io::stderr)
+        .with_writer(output::Stderr::default)
         .init();
     let (mut terminate, mut interrupt) = (
         signal(SignalKind::terminate())?,

@@ -1,5 +1,6 @@
 //! Health checks, status and metrics. They show counts, never ids.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
@@ -83,25 +84,26 @@ impl Metrics {
     }
 }
 
-pub(crate) fn page(shared: &Shared, request: &Request) -> Result<Response, Failure> {
-    match (request.method().as_str(), request.uri().path()) {
+pub(crate) async fn page(shared: &Arc<Shared>, request: Request) -> Result<Response, Failure> {
+    let (head, _) = request.into_parts();
+    match (head.method.as_str(), head.uri.path()) {
         ("GET", "/livez") => Ok("ok\n".into_response()),
-        ("GET", "/readyz") => match status(shared)["problem"].as_str() {
+        ("GET", "/readyz") => match status(shared).await?["problem"].as_str() {
             Some(problem) => Err(Failure::unavailable(problem)),
             None => Ok("ok\n".into_response()),
         },
-        ("GET", "/status") => Ok(json_response(&status(shared))),
-        ("GET", "/metrics") => shared.metrics.scrape(&status(shared)),
+        ("GET", "/status") => Ok(json_response(&status(shared).await?)),
+        ("GET", "/metrics") => shared.metrics.scrape(&status(shared).await?),
         _ => Err(Failure::not_found("operation")),
     }
 }
 
-fn status(shared: &Shared) -> Value {
-    let expiry = shared
-        .tls
-        .load()
-        .map(|it| it.1)
-        .map_err(|it| it.to_string());
+async fn status(shared: &Arc<Shared>) -> Result<Value, Failure> {
+    let expiry = shared.tls.current().await.map(|it| it.1);
+    shared.blocking(|shared| Ok(describe(shared, expiry))).await
+}
+
+fn describe(shared: &Shared, expiry: Result<i64, String>) -> Value {
     let (index, matcher) = (shared.database.index(), &shared.database.matcher);
     let problem = expiry
         .clone()
@@ -110,6 +112,7 @@ fn status(shared: &Shared) -> Value {
     json!({
         "ready": problem.is_none(),
         "problem": problem,
+        "io_hung": banyan_io::blocking::hung(),
         "fingerprint_algorithm": banyan_biometrics::ALGORITHM,
         "verify_threshold": matcher.verify_threshold,
         "identify_threshold": matcher.identify_threshold(index.entries.len()),

@@ -134,6 +134,7 @@ impl Shared {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "runs before serving")]
 fn load(config: &Config) -> Result<(Tls, Keys, Matcher), StartError> {
     let tls = Tls {
         directory: config.tls_dir.clone(),

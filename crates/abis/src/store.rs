@@ -9,6 +9,8 @@
 //! The two parts are sealed separately, so that a start does not read the images. Callers must
 //! not write concurrently.
 
+#![expect(clippy::disallowed_methods, reason = "in the data directory")]
+
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, ErrorKind, Read as _};

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use banyan_abis_client::{SetupError, pem};
+use banyan_io::blocking::Resource;
 use banyan_wire::identity::{Identity, PermittedRole, Subject};
 use rustls::ServerConfig;
 use rustls::crypto::ring::default_provider;
@@ -20,12 +21,32 @@ use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
 use crate::error::Failure;
 
+const THREADS: usize = 8;
+
+#[derive(Clone)]
 pub(crate) struct Tls {
     pub(crate) directory: PathBuf,
     pub(crate) cluster: String,
 }
 
 impl Tls {
+    /// Runs one of the methods below, which block.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> T + Send + 'static,
+    ) -> Result<T, Failure> {
+        let name = format!("certificates in {}", self.directory.display());
+        let (files, tls) = (Resource::new(name, THREADS), self.clone());
+        let result = files.run(move || work(&tls)).await;
+        result.map_err(Failure::unavailable)
+    }
+
+    /// Like [`Tls::load`], while serving.
+    pub(crate) async fn current(&self) -> Result<(ServerConfig, i64), String> {
+        let loaded = self.read(Self::load).await.map_err(|it| it.message)?;
+        loaded.map_err(|it| it.to_string())
+    }
+
     /// Returns the configuration for a handshake, and the certificate's expiry in Unix seconds.
     pub(crate) fn load(&self) -> Result<(ServerConfig, i64), SetupError> {
         let [path, key] = &["server.pem", "server.key"].map(|name| self.directory.join(name));

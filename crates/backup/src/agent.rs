@@ -15,6 +15,7 @@ use std::time::{Duration, SystemTime};
 
 use banyan_consensus::{Clock as _, Consensus, SystemClock};
 use banyan_domain::NodeId;
+use banyan_io::blocking::Resource;
 use banyan_objects::Objects;
 use banyan_storage::Stores;
 use banyan_wire::v1::{BackupTarget, RunBackupResponse};
@@ -23,9 +24,11 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
-use crate::error::{BackupError, Result, local};
-use crate::settings::resolved;
+use crate::error::{BackupError, Result, local, unavailable};
+use crate::settings::is_same_place;
 use crate::{Repository, Schedule, Settings};
+
+const KEY_THREADS: usize = 4;
 
 /// The node that is backed up.
 pub struct Replica {
@@ -65,10 +68,13 @@ pub struct Agent {
     known: std::sync::Mutex<Known>,
 }
 
+/// A repository, and when its key and CA files were written.
+type Dated = (Repository, [Option<SystemTime>; 2]);
+
 #[derive(Default)]
 struct Known {
-    /// The repository in use, and when its key and CA files were written.
-    repository: Option<(Repository, [Option<SystemTime>; 2])>,
+    /// The repository in use.
+    repository: Option<Dated>,
     /// The repository in which this node last took a lock.
     locked: Option<Repository>,
     survey: survey::Survey,
@@ -97,6 +103,7 @@ impl Agent {
             ..Default::default()
         };
         // A take-over that was killed has left it.
+        #[expect(clippy::disallowed_methods, reason = "in the data directory")]
         let _ = std::fs::remove_dir_all(replica.scratch());
         Arc::new(Self {
             replica,
@@ -161,36 +168,52 @@ impl Agent {
     }
 
     /// The repository in use. It is opened again when its keys or its CAs have changed.
-    fn repository(&self) -> Result<Option<Repository>> {
-        let Some(target) = self.resolve(&BackupTarget::default())? else {
+    async fn repository(&self) -> Result<Option<Repository>> {
+        let Some(target) = self.target()? else {
             return Ok(None);
         };
-        let files = [&self.settings.key_file, Path::new(&target.ca_file)];
-        let written = files.map(|file| file.metadata().and_then(|it| it.modified()).ok());
         let cached = self.known().repository.clone();
-        if let Some((repository, _)) = cached.filter(|it| it.0.target == target && it.1 == written)
-        {
-            return Ok(Some(repository));
-        }
-        let repository = Repository::open(target, &self.settings.key_file)?;
-        self.known().repository = Some((repository.clone(), written));
-        Ok(Some(repository))
+        let opened = self.open(target, cached).await?;
+        self.known().repository = Some(opened.clone());
+        Ok(Some(opened.0))
     }
 
-    fn required_repository(&self) -> Result<Repository> {
+    /// Returns `cached` if it is this repository and its files have not changed.
+    #[expect(clippy::disallowed_methods, reason = "runs on a `Resource`")]
+    async fn open(&self, target: BackupTarget, cached: Option<Dated>) -> Result<Dated> {
+        let key_file = self.settings.key_file.clone();
+        let name = format!("backup keys and credentials ({})", key_file.display());
+        let open = move || {
+            let files = [&key_file, Path::new(&target.ca_file)];
+            let written = files.map(|file| file.metadata().and_then(|it| it.modified()).ok());
+            match cached.filter(|it| it.0.target == target && it.1 == written) {
+                Some(cached) => Ok(cached),
+                None => Repository::open(target, &key_file).map(|it| (it, written)),
+            }
+        };
+        let files = Resource::new(name, KEY_THREADS);
+        files.run(open).await.map_err(unavailable)?
+    }
+
+    async fn required_repository(&self) -> Result<Repository> {
         let unset = || BackupError::Invalid("the node has no backup repository".into());
-        self.repository()?.ok_or_else(unset)
+        self.repository().await?.ok_or_else(unset)
     }
 
     /// Whether this node has found a repository at this place before.
-    fn has_seen(&self, repository: &Repository) -> Result<bool> {
-        let seen = self.replica.stores.repository_seen().read();
-        Ok(is_at(repository, &seen.map_err(local)?))
+    async fn has_seen(&self, repository: &Repository) -> Result<bool> {
+        let seen = self
+            .replica
+            .stores
+            .repository_seen()
+            .read()
+            .map_err(local)?;
+        Ok(is_at(repository, &seen).await)
     }
 }
 
-fn is_at(repository: &Repository, url: &str) -> bool {
-    !url.is_empty() && resolved(url) == resolved(&repository.target.url)
+async fn is_at(repository: &Repository, url: &str) -> bool {
+    !url.is_empty() && is_same_place(url, &repository.target.url).await
 }
 
 fn vanished(repository: &Repository) -> String {

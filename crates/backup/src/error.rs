@@ -18,6 +18,10 @@ pub(crate) fn local(error: impl Error) -> BackupError {
     BackupError::Local(chain(&error))
 }
 
+pub(crate) fn unavailable(error: impl Error) -> BackupError {
+    BackupError::Unavailable(chain(&error))
+}
+
 /// Separates damage, which a caller may work around, from other failures.
 pub(crate) fn or_damage<T>(result: Result<T>) -> Result<std::result::Result<T, String>> {
     match result {

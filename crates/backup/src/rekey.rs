@@ -1,5 +1,10 @@
 //! Encrypts objects again, so that old keys can be retired.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::path::Path;
 
 use banyan_objects::{Error, Keys};

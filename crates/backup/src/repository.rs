@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
+use banyan_io::blocking::Resource;
 use banyan_objects::internal::{UNKNOWN_KEY, open_store};
 use banyan_objects::{Error, Keys, Location, Store};
 use banyan_wire::v1::BackupTarget;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::error::{BackupError, Result, damaged, local, or_damage};
+use crate::error::{BackupError, Result, damaged, local, or_damage, unavailable};
 use crate::settings::{is_private_tmp, locate};
 
 /// Requests in flight. With the chunk size, this bounds memory.
@@ -18,6 +20,7 @@ pub(crate) const CONCURRENCY: usize = 4;
 pub(crate) const MARKER: &str = "repository";
 pub(crate) const SPARE_MARKER: &str = "spares/repository";
 pub(crate) const DAMAGED: &str = "damaged";
+const DIRECTORY_TIMEOUT: Duration = Duration::from_secs(30);
 const FORMAT: u32 = 1;
 const WRONG_KEY: &str = "wrong key";
 
@@ -39,7 +42,8 @@ struct Marker {
 }
 
 impl Repository {
-    /// Loads the keys and credentials. The repository need not exist.
+    /// Loads the keys and credentials. The repository need not exist. Blocks.
+    #[expect(clippy::disallowed_methods, reason = "banned in turn")]
     pub fn open(target: BackupTarget, key_file: &Path) -> Result<Self> {
         let keys = Keys::load(key_file).map_err(|error| BackupError::Invalid(error.to_string()))?;
         let (location, prefix) = locate(&target)?;
@@ -83,12 +87,20 @@ impl Repository {
     pub(crate) async fn initialise(&self, cluster: &str) -> Result<()> {
         let url = &self.target.url;
         if let (Location::Directory(path), _) = locate(&self.target)? {
-            if is_private_tmp(url) {
+            if on_directory(&path, is_private_tmp).await? {
                 let cause = format!("{url} would be deleted when the node stops (PrivateTmp)");
                 return Err(BackupError::Invalid(cause));
             }
-            std::fs::create_dir_all(&path)
-                .and_then(|()| std::fs::File::open(path.join(".."))?.sync_all())
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "runs on the directory's `Resource`"
+            )]
+            let create = |path: &Path| {
+                std::fs::create_dir_all(path)?;
+                std::fs::File::open(path.join(".."))?.sync_all()
+            };
+            on_directory(&path, create)
+                .await?
                 .map_err(|error| BackupError::Invalid(format!("cannot create {url}: {error}")))?;
         }
         // Pruning would delete other people's files here. A missing bucket fails the write below.
@@ -125,7 +137,15 @@ impl Repository {
 
     /// Checks that the repository exists. A learner's key need not be able to read it.
     pub(crate) async fn check_exists(&self) -> Result<()> {
-        let absent = matches!(locate(&self.target)?.0, Location::Directory(path) if matches!(path.try_exists(), Ok(false)));
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "runs on the directory's `Resource`"
+        )]
+        let is_absent = |path: &Path| matches!(path.try_exists(), Ok(false));
+        let absent = match locate(&self.target)?.0 {
+            Location::Directory(path) => on_directory(&path, is_absent).await?,
+            Location::S3 { .. } => false,
+        };
         if absent
             || !(self.contains(MARKER).await?
                 || self.contains(SPARE_MARKER).await?
@@ -255,6 +275,12 @@ impl Repository {
             error => damaged(name, error),
         })
     }
+}
+
+async fn on_directory<T: Send + 'static>(path: &Path, work: fn(&Path) -> T) -> Result<T> {
+    let (directory, path) = (Resource::directory(path), path.to_owned());
+    let result = directory.run_within(DIRECTORY_TIMEOUT, move || work(&path));
+    result.await.map_err(unavailable)
 }
 
 fn damage_note(name: &str) -> String {

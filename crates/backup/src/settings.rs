@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banyan_io::blocking::Resource;
 use banyan_objects::Location;
 use banyan_wire::v1::BackupTarget;
 
@@ -100,10 +101,15 @@ pub(crate) fn locate(target: &BackupTarget) -> Result<(Location, &str)> {
 }
 
 /// Whether a directory is in a temporary file system that systemd deletes when the service stops.
-pub(crate) fn is_private_tmp(url: &str) -> bool {
+/// Blocks.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs on the directory's `Resource`"
+)]
+pub(crate) fn is_private_tmp(directory: &Path) -> bool {
     let (mounts, path) = (
         std::fs::read_to_string("/proc/self/mountinfo"),
-        resolved(url),
+        without_links(directory),
     );
     mounts.unwrap_or_default().lines().any(|line| {
         matches!(Vec::from_iter(line.split(' '))[..], [_, _, _, source, point, ..]
@@ -111,9 +117,29 @@ pub(crate) fn is_private_tmp(url: &str) -> bool {
     })
 }
 
-/// A URL in a form for comparing: the existing part of a path has no links and no `..`.
-pub(crate) fn resolved(url: &str) -> PathBuf {
+/// Whether two URLs name the same repository.
+pub(crate) async fn is_same_place(one: &str, other: &str) -> bool {
+    one == other || resolved(one).await == resolved(other).await
+}
+
+/// A URL in a form for comparing. A path that hangs stays as it is, so that a dead former
+/// repository does not prevent the use of a new one.
+async fn resolved(url: &str) -> PathBuf {
     let path = Path::new(url.strip_prefix("file://").unwrap_or(url));
+    if !path.is_absolute() {
+        return path.into();
+    }
+    let (directory, owned) = (Resource::directory(path), path.to_owned());
+    let resolved = directory.run(move || without_links(&owned)).await;
+    resolved.unwrap_or_else(|_| path.into())
+}
+
+/// Removes links and `..` from the existing part of a path. Blocks.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs on the directory's `Resource`"
+)]
+fn without_links(path: &Path) -> PathBuf {
     let resolve = |part: &Path| {
         Some(
             part.canonicalize()

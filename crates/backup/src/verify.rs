@@ -251,6 +251,10 @@ impl<'a> Verification<'a> {
     async fn state(&mut self, manifest: &Manifest) -> Result<()> {
         let repository = self.repository;
         if !manifest.checked {
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "holds one thread of the backup runtime at most"
+            )]
             let scratch = tempfile::tempdir().map_err(local)?;
             let identity = Identity {
                 cluster: "verification".into(),

@@ -3,9 +3,9 @@
 //! No line may hold personal data. Crates that handle raw bytes of requests (TLS, HTTP, gRPC) and the consensus
 //! library are capped, whatever level is asked for: at their lower levels they print what they carry.
 
-use std::io;
 use std::sync::OnceLock;
 
+use banyan_io::output::Stderr;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
@@ -82,12 +82,13 @@ where
     )
 }
 
-/// Sends this process's log lines to standard error.
+/// Sends this process's log lines to standard error. Call [`banyan_io::output::flush`] before the
+/// process ends.
 ///
 /// # Errors
 /// A subscriber is set already.
 pub fn start(settings: &LogSettings) -> Result<(), TryInitError> {
-    let (subscriber, handle) = reloadable(settings, io::stderr);
+    let (subscriber, handle) = reloadable(settings, Stderr::default);
     subscriber.try_init()?;
     FILTER.get_or_init(|| handle);
     Ok(())

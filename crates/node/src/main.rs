@@ -1,5 +1,10 @@
 //! `banyand`: runs one registry node, or checks and shows its configuration.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 mod load;
 mod outbox;
 mod recover;

@@ -1,14 +1,20 @@
 //! A node as a process: started from a configuration file, stopped by signals, ended by faults, known by its exit code. `banyand` is this and a
 //! command line; the bench starts the same node with raw values, which no configuration allows (ADR 0027).
 
-use std::io::{self, Write as _};
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs before and after serving, or on a `Resource`"
+)]
+
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, ExitCode};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 
 use anyhow::Context as _;
 use banyan_consensus::{StartError as ConsensusError, loading};
+use banyan_io::blocking::{Resource, TIMEOUT};
+use banyan_io::output;
 use nix::sys::stat::{Mode, umask};
 
 use crate::config::{LoadError, Loaded, NodeConfig};
@@ -69,15 +75,17 @@ pub fn first_start(given: bool) -> FirstStart {
 
 /// The exit code of a program that has ended so; what failed is printed under the program's name.
 pub fn exit_code(program: &str, ended: anyhow::Result<ExitCode>) -> ExitCode {
-    ended.unwrap_or_else(|error| {
-        let _ = writeln!(io::stderr(), "{program}: {error:#}");
+    let code = ended.unwrap_or_else(|error| {
+        output::print(format_args!("{program}: {error:#}"));
         ExitCode::from(code_of(&error))
-    })
+    });
+    output::flush();
+    code
 }
 
 /// The same for a thread beside others that cannot be waited for: prints what failed, and ends the process.
 pub fn fail_at_once(program: &str, error: &anyhow::Error) -> ! {
-    let _ = writeln!(io::stderr(), "{program}: {error:#}");
+    output::print(format_args!("{program}: {error:#}"));
     exit_at_once(code_of(error))
 }
 
@@ -198,6 +206,7 @@ pub fn run(
                 if !node.stop() {
                     exit_at_once(0);
                 }
+                output::flush();
                 return Ok(ExitCode::SUCCESS);
             }
             Wake::Ended(ended) => {
@@ -205,7 +214,7 @@ pub fn run(
                     restart(&remedy, &stop_asked);
                 }
                 // Everything durable is durable already, and a faulty store is not to be touched again.
-                let _ = writeln!(io::stderr(), "stopped by a fault: {ended}");
+                output::print(format_args!("stopped by a fault: {ended}"));
                 exit_at_once(exit::FAULT);
             }
         }
@@ -219,6 +228,7 @@ fn restart(remedy: &Remedy, stop_asked: &dyn Fn() -> bool) {
         exit_at_once(0);
     }
     tracing::warn!("restarting to recover");
+    output::flush();
     // The file is gone if the package was upgraded meanwhile.
     let installed = std::env::current_exe().ok().filter(|path| path.exists());
     let mut arguments = std::env::args_os();
@@ -231,14 +241,22 @@ fn restart(remedy: &Remedy, stop_asked: &dyn Fn() -> bool) {
 
 /// Reloads the log level and the certificates. Other settings need a restart.
 fn reload(file: &Path, node: &Node) {
-    match NodeConfig::load(file) {
-        Ok(loaded) => logging::set_level(loaded.config.log().level()),
-        Err(error) => tracing::error!(
-            error = logging::chain(&error),
-            "keeping the previous log level"
-        ),
+    let files = Resource::new(format!("reload of {}", file.display()), 1);
+    let (file, certificates) = (file.to_owned(), Arc::clone(node.certificates()));
+    // The calling thread also handles SIGTERM and faults.
+    let reloaded = files.run_blocking(TIMEOUT, move || {
+        match NodeConfig::load(&file) {
+            Ok(loaded) => logging::set_level(loaded.config.log().level()),
+            Err(error) => tracing::error!(
+                error = logging::chain(&error),
+                "keeping the previous log level"
+            ),
+        }
+        let _logged = certificates.reload();
+    });
+    if let Err(error) = reloaded {
+        tracing::error!(%error, "cannot reload");
     }
-    let _logged = node.certificates().reload();
     if let Some(service) = node.service() {
         node.certificates().report_expiries(service);
     }
@@ -247,6 +265,7 @@ fn reload(file: &Path, node: &Node) {
 /// Ends the process without running anything more. An ordinary exit would tear RocksDB down while other threads are in it, and the process
 /// would die of that, under another exit code.
 fn exit_at_once(code: u8) -> ! {
+    output::flush();
     signal_hook::low_level::exit(i32::from(code))
 }
 

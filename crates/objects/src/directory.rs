@@ -3,6 +3,11 @@
 //! Writes bypass `LocalFileSystem`. It would recreate a missing root, and even with fsync enabled
 //! it does not sync a parent directory that a concurrent write has just created.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "`Directory::run` makes every call"
+)]
+
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt};
@@ -11,41 +16,62 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use banyan_io::blocking::Resource;
 use banyan_io::durable;
 use bytes::Bytes;
+use futures::FutureExt as _;
+use object_store::ObjectStore;
 use object_store::local::LocalFileSystem;
-use tokio::sync::Semaphore;
 
 use crate::error::SiteError;
 
-/// File operations cannot be cancelled, so a hung mount must not take the whole blocking pool.
-const THREADS_MAX: usize = 64;
+/// A hung mount must not prevent a start.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 const STAGED: &str = "#0";
 /// A staged file of this age was left by a crash.
 const ABANDONED: Duration = Duration::from_secs(86_400);
 
 pub(crate) struct Directory {
     root: PathBuf,
-    threads: Arc<Semaphore>,
+    resource: Resource,
     /// The most mount points that the path to the root has crossed.
     mounts: Arc<AtomicUsize>,
 }
 
 impl Directory {
     pub(crate) fn new(root: PathBuf) -> Self {
-        let threads = Arc::new(Semaphore::new(THREADS_MAX));
         Self {
+            resource: Resource::directory(&root),
             root,
-            threads,
             mounts: Arc::default(),
         }
     }
 
-    /// Returns a store for reading, listing and deleting, or fails if the root is missing.
-    pub(crate) async fn store(&self) -> Result<LocalFileSystem, SiteError> {
-        Ok(self
-            .run(|root| Ok(LocalFileSystem::new_with_prefix(root)?))
-            .await?)
+    /// Returns the root without links, or as configured if it is unreachable. Blocks briefly.
+    pub(crate) fn resolved(&self) -> PathBuf {
+        let root = self.root.clone();
+        let resolve = move || root.canonicalize();
+        let resolved = self
+            .resource
+            .run_blocking(RESOLVE_TIMEOUT, resolve)
+            .flatten();
+        resolved.unwrap_or_else(|_| self.root.components().collect())
+    }
+
+    /// Reads, lists or deletes. The result must hold no open file, because closing one can hang.
+    pub(crate) async fn with_store<
+        T: Send + 'static,
+        F: Future<Output = object_store::Result<T>>,
+    >(
+        &self,
+        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F + Send + 'static,
+    ) -> Result<T, SiteError> {
+        let result = self.run(move |root| {
+            // Outside a runtime, `LocalFileSystem` does its work in the first poll.
+            let result = operation(Arc::new(LocalFileSystem::new_with_prefix(root)?));
+            result.now_or_never().ok_or(ErrorKind::WouldBlock.into())
+        });
+        Ok(result.await??)
     }
 
     pub(crate) async fn put(&self, name: &str, object: Bytes) -> Result<(), SiteError> {
@@ -80,25 +106,24 @@ impl Directory {
         &self,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
-        let permit = self.threads.clone().acquire_owned().await;
         let (root, mounts) = (self.root.clone(), self.mounts.clone());
-        tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            if !root.try_exists()? {
-                return Err(io::Error::other(format!("{} is missing", root.display())));
-            }
+        let checked = move || {
             check_mounted(&root, &mounts)?;
             let result = work(&root)?;
-            // The mount may have dropped during the work.
+            // A root that disappeared during the work must not look like an empty site.
             check_mounted(&root, &mounts).map(|()| result)
-        })
-        .await?
+        };
+        // The site sets the time limit, which depends on the size of a transfer.
+        self.resource.run_within(Duration::MAX, checked).await?
     }
 }
 
-/// Fails if a mount has dropped and exposed the directory beneath it. Mount points are counted,
-/// because a file system can return with another device number.
+/// Fails if the root is missing, or if a mount has dropped and exposed the directory beneath it.
+/// Mount points are counted, because a file system can return with another device number.
 fn check_mounted(root: &Path, most: &AtomicUsize) -> io::Result<()> {
+    if !root.try_exists()? {
+        return Err(io::Error::other(format!("{} is missing", root.display())));
+    }
     // The dot triggers an automount.
     let device = |path: &Path| path.join(".").metadata().map(|it| it.dev());
     let mut devices = root

@@ -31,6 +31,7 @@ pub struct Keys(Vec<Key>);
 
 impl Keys {
     /// Reads one key of 64 hex digits per line, skipping blank lines and `#` comment lines.
+    #[expect(clippy::disallowed_methods, reason = "banned in turn")]
     pub fn load(path: impl AsRef<Path>) -> Result<Self, OpenError> {
         let path = path.as_ref();
         let invalid = |cause| OpenError::Keys {

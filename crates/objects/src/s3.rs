@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fmt, fs};
 
+use banyan_io::blocking::Resource;
 use banyan_io::https;
 use futures::future::BoxFuture;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential, Checksum};
@@ -86,10 +87,13 @@ pub(crate) struct Options<'a> {
 /// How long a patient client retries a request that is throttled or finds no server.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Leaves most of a request's time for an attempt with the last credentials.
+const CREDENTIALS_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Reads the credentials for every request, so that a rotation needs no restart.
 struct Credentials {
     file: PathBuf,
-    /// Used while the file is unreadable or half written.
+    /// Used while the file is unreadable, hung or half written.
     last: Mutex<Arc<AwsCredential>>,
 }
 
@@ -107,8 +111,10 @@ impl CredentialProvider for Credentials {
         'a: 'b,
     {
         let file = self.file.clone();
+        let resource = Resource::new(format!("credentials file {}", file.display()), 2);
         Box::pin(async move {
-            let read = tokio::task::spawn_blocking(move || read_credentials(&file)).await;
+            let read = move || read_credentials(&file);
+            let read = resource.run_within(CREDENTIALS_TIMEOUT, read).await;
             let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
             if let Ok(Ok(current)) = read {
                 *last = current;
@@ -118,6 +124,10 @@ impl CredentialProvider for Credentials {
     }
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
 fn read_credentials(path: &Path) -> Result<Arc<AwsCredential>, String> {
     let file = path.display();
     let text = fs::read_to_string(path).map_err(|error| format!("cannot read {file}: {error}"))?;
@@ -184,6 +194,10 @@ fn value<'a>(text: &'a str, key: &str) -> Option<&'a str> {
 }
 
 /// Reads the CA certificates in a PEM file.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
 pub fn read_roots(file: &Path) -> Result<RootCertStore, String> {
     let invalid = |cause: &dyn fmt::Display| format!("cannot use {}: {cause}", file.display());
     let pem = fs::read(file).map_err(|it| invalid(&it))?;
@@ -199,6 +213,10 @@ pub fn read_roots(file: &Path) -> Result<RootCertStore, String> {
     }
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
 fn client(endpoint: &Url, ca_file: Option<&Path>) -> Result<reqwest::Client, String> {
     let roots = match (ca_file, endpoint.scheme()) {
         (Some(file), _) => read_roots(file)?,

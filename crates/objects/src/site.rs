@@ -7,9 +7,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::TryStreamExt;
+use futures::stream::BoxStream;
+use futures::{FutureExt as _, TryStreamExt as _};
 use object_store::path::Path;
-use object_store::{ObjectStore, ObjectStoreExt};
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::directory::Directory;
@@ -23,6 +24,7 @@ const DEMOTION: Duration = Duration::from_secs(10);
 const RATE_MIN: u64 = 8_000;
 /// With this much in transit, a slow reply says more about the line than about the site.
 const LARGE_BYTES: u64 = 128 << 10;
+const DIRECTORY_PAGE: usize = 1_024;
 
 pub(crate) struct Site {
     pub(crate) name: String,
@@ -51,6 +53,9 @@ impl Drop for InTransit<'_> {
     }
 }
 
+/// The rest of a listing.
+struct Listing(BoxStream<'static, object_store::Result<ObjectMeta>>);
+
 enum Backend {
     Directory(Directory),
     S3(Arc<dyn ObjectStore>),
@@ -61,13 +66,9 @@ impl Site {
         let (address, backend) = match &config.location {
             Location::Directory(root) => {
                 let root = std::path::absolute(root).map_err(|error| error.to_string())?;
-                let resolved = root
-                    .canonicalize()
-                    .unwrap_or_else(|_| root.components().collect());
-                (
-                    resolved.display().to_string(),
-                    Backend::Directory(Directory::new(root)),
-                )
+                let directory = Directory::new(root);
+                let address = directory.resolved().display().to_string();
+                (address, Backend::Directory(directory))
             }
             Location::S3 {
                 endpoint,
@@ -113,15 +114,18 @@ impl Site {
     }
 
     pub(crate) async fn get(&self, path: &Path) -> Result<Bytes, SiteError> {
-        let found = self.with_store(|store| async move { store.get(path).await });
-        let found = found.await?;
-        self.transfer(path, found.meta.size, async { Ok(found.bytes().await?) })
-            .await
+        if let Backend::S3(store) = &self.backend {
+            let found = self.request(async { Ok(store.get(path).await?) }).await?;
+            let (size, read) = (found.meta.size, async { Ok(found.bytes().await?) });
+            return self.transfer(path, size, read).await;
+        }
+        let (size, name) = (self.request(self.size(path)).await?, path.clone());
+        let read = self.run(|store| async move { store.get(&name).await?.bytes().await });
+        self.transfer(path, size, read).await
     }
 
     pub(crate) async fn head(&self, path: &Path) -> Result<(), SiteError> {
-        self.with_store(|store| async move { store.head(path).await.map(drop) })
-            .await
+        self.request(self.size(path)).await.map(drop)
     }
 
     pub(crate) async fn list(&self, prefix: &Path) -> Result<Vec<String>, SiteError> {
@@ -131,55 +135,60 @@ impl Site {
 
     /// Lists names and sizes. The timeout applies to each page, so any number can be listed.
     pub(crate) async fn sizes(&self, prefix: &Path) -> Result<Vec<(String, u64)>, SiteError> {
-        let listing = self.with_store(|store| async move { Ok(store.list(Some(prefix))) });
-        let (mut listing, mut objects) = (listing.await?, Vec::new());
-        while let Some(meta) = self
-            .request(async { Ok(listing.try_next().await?) })
-            .await?
-        {
-            objects.push((String::from(meta.location), meta.size));
+        let page_max = match self.backend {
+            Backend::Directory(_) => DIRECTORY_PAGE,
+            // The client fetches its own pages.
+            Backend::S3(_) => 1,
+        };
+        let (below, mut objects) = (prefix.clone(), Vec::new());
+        let listing = self.with_store(|store| async move { Ok(Listing(store.list(Some(&below)))) });
+        let mut rest = Some(listing.await?);
+        while let Some(listing) = rest {
+            let page = self.with_store(move |_| next_page(listing, page_max));
+            let (page, more) = page.await?;
+            objects.extend(page);
+            rest = more;
         }
         if let Backend::Directory(directory) = &self.backend {
-            self.request(async {
-                directory.remove_abandoned(prefix.as_ref()).await;
-                // A root that disappeared meanwhile must not look like an empty site.
-                directory.store().await
-            })
-            .await?;
+            let removal = directory.remove_abandoned(prefix.as_ref());
+            self.request(removal.map(Ok)).await?;
         }
         Ok(objects)
     }
 
     pub(crate) async fn directories(&self, prefix: &Path) -> Result<Vec<Path>, SiteError> {
+        let prefix = prefix.clone();
         let listed =
-            self.with_store(|store| async move { store.list_with_delimiter(Some(prefix)).await });
+            self.with_store(|store| async move { store.list_with_delimiter(Some(&prefix)).await });
         Ok(listed.await?.common_prefixes)
     }
 
     pub(crate) async fn delete(&self, path: &Path) -> Result<(), SiteError> {
-        self.with_store(|store| async move { store.delete(path).await })
+        let path = path.clone();
+        self.with_store(|store| async move { store.delete(&path).await })
             .await
     }
 
-    async fn with_store<T, F: Future<Output = object_store::Result<T>>>(
+    async fn size(&self, path: &Path) -> Result<u64, SiteError> {
+        let path = path.clone();
+        let found = self.run(|store| async move { store.head(&path).await });
+        Ok(found.await?.size)
+    }
+
+    async fn with_store<T: Send + 'static, F: Future<Output = object_store::Result<T>>>(
         &self,
-        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F,
+        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F + Send + 'static,
     ) -> Result<T, SiteError> {
         self.request(self.run(operation)).await
     }
 
-    async fn run<T, F: Future<Output = object_store::Result<T>>>(
+    async fn run<T: Send + 'static, F: Future<Output = object_store::Result<T>>>(
         &self,
-        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F,
+        operation: impl FnOnce(Arc<dyn ObjectStore>) -> F + Send + 'static,
     ) -> Result<T, SiteError> {
         match &self.backend {
             Backend::S3(store) => Ok(operation(store.clone()).await?),
-            Backend::Directory(directory) => {
-                let result = operation(Arc::new(directory.store().await?)).await;
-                // A root that disappeared meanwhile must not look like an empty site.
-                directory.store().await?;
-                Ok(result?)
-            }
+            Backend::Directory(directory) => directory.with_store(operation).await,
         }
     }
 
@@ -207,9 +216,8 @@ impl Site {
                 if began.elapsed() >= allowed {
                     return;
                 }
-                let head = self.run(|store| async move { store.head(path).await });
                 if let Err(_) | Ok(Err(SiteError::Unreachable(_))) =
-                    timeout(2 * self.timeout, head).await
+                    timeout(2 * self.timeout, self.size(path)).await
                 {
                     return;
                 }
@@ -237,4 +245,19 @@ impl Site {
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Returns up to `count` names with their sizes, and the listing unless it has ended.
+async fn next_page(
+    mut listing: Listing,
+    count: usize,
+) -> object_store::Result<(Vec<(String, u64)>, Option<Listing>)> {
+    let mut page = Vec::new();
+    while page.len() < count {
+        match listing.0.try_next().await? {
+            Some(meta) => page.push((String::from(meta.location), meta.size)),
+            None => return Ok((page, None)),
+        }
+    }
+    Ok((page, Some(listing)))
 }

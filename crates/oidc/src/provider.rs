@@ -82,6 +82,10 @@ pub struct Provider {
 
 impl Provider {
     /// Reads the configured files and the cache. Does not contact the provider.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "runs at the start, or on a `Resource`"
+    )]
     pub(crate) fn open(
         (settings, rules): &(Settings, TokenRules),
         directory: &Path,

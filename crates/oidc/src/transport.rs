@@ -44,6 +44,10 @@ fn unreachable(error: impl Error) -> ProviderError {
 ///
 /// # Errors
 /// The file holds no certificate.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
 pub fn http_client(ca_file: Option<&Path>, https: bool) -> Result<Client, ProviderError> {
     let mut roots = rustls::RootCertStore::empty();
     if let Some(path) = ca_file {

@@ -67,7 +67,7 @@ pub mod internal {
     pub use crate::cards::portrait::portrait_to_upload;
     pub use crate::cards::tasks::run_for_leader;
     pub use crate::cluster::sites::{site_by_id, site_title};
-    pub use crate::health::files::{Files, RESTART_CHECK, observe_files};
+    pub use crate::health::files::{Files, RESTART_CHECK, observe_files, observe_hung_files};
     pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};
     pub use crate::health::links::answer_probe;
     pub use crate::metrics::health::measure_forecast;

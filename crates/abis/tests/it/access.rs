@@ -38,6 +38,24 @@ async fn only_voters_of_the_cluster_are_admitted() {
 }
 
 #[tokio::test]
+async fn hung_certificates_admit_nobody_and_block_no_thread() {
+    let mut abis = Abis::start().await;
+    let client = abis.client();
+    assert_eq!(client.ping().await, Ok(()));
+    let file = abis.config.tls_dir.join("peer-ca.pem");
+    let saved = file.with_extension("saved");
+    std::fs::rename(&file, &saved).unwrap();
+    let made = std::process::Command::new("mkfifo").arg(&file).status();
+    assert!(made.unwrap().success());
+    // The test and the service share one thread.
+    assert_unavailable(client.ping().await, "");
+
+    std::fs::rename(saved, file).unwrap();
+    assert_eq!(client.ping().await, Ok(()));
+    abis.stop().await;
+}
+
+#[tokio::test]
 async fn revocation_and_renewal_need_no_restart() {
     let abis = Abis::start().await;
     let (client, voter) = (abis.client(), ["central-1".to_owned()]);

@@ -1,5 +1,9 @@
 //! The service and its client, over real connections, with synthetic fingerprints.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "tests use files and sockets directly"
+)]
 #![cfg(test)]
 
 mod access;

@@ -22,7 +22,7 @@ impl Agent {
     /// As [`Agent::archive`]. Nothing is archived before the first backup has begun.
     pub fn archive_round(&self, requested: bool) -> BoxFuture<'_, Result<bool>> {
         Box::pin(async move {
-            let result = match self.repository() {
+            let result = match self.repository().await {
                 Ok(Some(repository)) => {
                     let is_eager = requested || self.replica.consensus.leads();
                     self.round(&repository, is_eager, true).await
@@ -52,7 +52,7 @@ impl Agent {
             // A learner may have a key of its own, which cannot read the marker.
             false => repository.check_exists().await,
         };
-        match (checked, self.has_seen(repository)?) {
+        match (checked, self.has_seen(repository).await?) {
             (Err(BackupError::NotFound(_)), false) => return Ok(false),
             (Err(BackupError::NotFound(_)), true) => {
                 return Err(BackupError::NotFound(vanished(repository)));
@@ -118,7 +118,7 @@ impl Agent {
             if !requested && !self.is_restoring_access() {
                 return Ok(false);
             }
-            let repository = self.required_repository()?;
+            let repository = self.required_repository().await?;
             let stores = &self.replica.stores;
             repository
                 .with_spares()

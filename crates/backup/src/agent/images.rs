@@ -43,7 +43,7 @@ pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bo
         let Some(mut progress) = started.or(requested.then(Progress::default)) else {
             return Ok(false);
         };
-        let (replica, repository) = (&agent.replica, agent.required_repository()?);
+        let (replica, repository) = (&agent.replica, agent.required_repository().await?);
         let save = |progress| {
             agent.known().refill = progress;
             pending(&replica.stores).write(&progress).map_err(local)
@@ -77,7 +77,7 @@ pub fn restore_images(agent: &Agent, requested: bool) -> BoxFuture<'_, Result<bo
 /// Reports images that the store has lost to the repository in use, so that the next backup does
 /// not count them as present. Returns those whose loss no operator has accepted.
 pub async fn report_losses(agent: &Agent, mut lost: Vec<String>) -> Result<Vec<String>> {
-    let Some(repository) = agent.repository()? else {
+    let Some(repository) = agent.repository().await? else {
         return Ok(lost);
     };
     for page in BTreeSet::from_iter(lost.iter().filter_map(|it| Page::of_name(it))) {
@@ -100,10 +100,9 @@ pub fn image_fallback(agent: &Arc<Agent>) -> Fallback {
     let agent = Arc::downgrade(agent);
     Box::new(move |name| {
         let agent = Page::of_name(name).and_then(|_| agent.upgrade());
-        let repository = agent.and_then(|it| it.repository().ok().flatten());
         let name = name.to_owned();
         Box::pin(async move {
-            let repository = repository?;
+            let repository = agent?.repository().await.ok()??;
             let read = tokio::time::timeout(READ_TIMEOUT, repository.get(&name)).await;
             read.ok()?.ok().filter(|data| !data.is_empty())
         })

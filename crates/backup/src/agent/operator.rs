@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_wire::backup::RestoredState;
-use banyan_wire::v1::{BackupSummary, BackupTarget, RunBackupRequest, RunBackupResponse};
+use banyan_wire::v1::{BackupSummary, RunBackupRequest, RunBackupResponse};
 use tokio::sync::watch;
 
 use super::{Agent, is_at, vanished};
@@ -51,11 +51,11 @@ impl Agent {
 
     async fn run(&self, request: RunBackupRequest, response: &mut RunBackupResponse) -> Result<()> {
         let replica = &self.replica;
-        response.target = self.resolve(&request.target.unwrap_or_default())?;
+        response.target = self.resolve(&request.target.unwrap_or_default()).await?;
         let Some(target) = &response.target else {
             return Ok(());
         };
-        let repository = Repository::open(target.clone(), &self.settings.key_file)?;
+        let (repository, _) = self.open(target.clone(), None).await?;
         if request.plan_take_over {
             let report = Box::pin(self.plan_take_over(&repository)).await?;
             response.report = encode(report)?;
@@ -89,7 +89,7 @@ impl Agent {
             replica.catch_up().await?;
         }
         repository.check_exists().await?;
-        let in_use = response.target == self.resolve(&BackupTarget::default())?;
+        let in_use = response.target == self.target()?;
         let archived = Box::pin(self.round(&repository, true, in_use)).await;
         // The status shows a failure.
         let _ = self.survey(true).await;
@@ -144,9 +144,12 @@ impl Agent {
 
     async fn was_seen_by_any_voter(&self, repository: &Repository) -> Result<bool> {
         let probed = self.replica.consensus.probe_voters().await;
-        let mut replies = probed.iter().filter_map(|it| it.reply.as_ref());
-        let was_seen =
-            self.has_seen(repository)? || replies.any(|it| is_at(repository, &it.repository));
+        let mut was_seen = self.has_seen(repository).await?;
+        for voter in &probed {
+            if let Some(reply) = &voter.reply {
+                was_seen = was_seen || is_at(repository, &reply.repository).await;
+            }
+        }
         // Another voter may just have created it.
         Ok(was_seen && repository.check_exists().await.is_err())
     }

@@ -173,7 +173,7 @@ impl Agent {
             return Ok(None);
         }
         self.survey(true).await?;
-        match (self.repository()?, due()) {
+        match (self.repository().await?, due()) {
             (None, _) if requested => Err(BackupError::Invalid(
                 "the node has no backup repository".into(),
             )),

@@ -168,7 +168,7 @@ impl Agent {
     }
 
     async fn read_newest_ms(&self) -> Result<Option<i64>> {
-        let Some(repository) = self.repository()? else {
+        let Some(repository) = self.repository().await? else {
             return Ok(None);
         };
         let backups = repository.backups().await?;
@@ -200,9 +200,9 @@ impl Agent {
 
     async fn fill(&self, survey: &mut Survey, requested: bool) -> Result<()> {
         let replica = &self.replica;
-        let target = self.resolve(&Default::default())?.filter(|_| replica.voter);
+        let target = self.target()?.filter(|_| replica.voter);
         survey.url = target.map(|it| it.url).unwrap_or_default();
-        let Some(repository) = self.repository()?.filter(|_| replica.voter) else {
+        let Some(repository) = self.repository().await?.filter(|_| replica.voter) else {
             return Ok(());
         };
         let (applied, own) = replica.position()?;
@@ -213,7 +213,10 @@ impl Agent {
             let BackupError::NotFound(_) = error else {
                 return Err(error);
             };
-            survey.conflict = self.has_seen(&repository)?.then(|| vanished(&repository));
+            survey.conflict = self
+                .has_seen(&repository)
+                .await?
+                .then(|| vanished(&repository));
             survey.is_done = true;
             return Ok(());
         }

@@ -18,28 +18,34 @@ use futures::future::BoxFuture;
 use super::{Agent, vanished};
 use crate::Settings;
 use crate::error::{BackupError, Result, local};
-use crate::settings::resolved;
+use crate::settings::is_same_place;
 
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 /// A staler voter's probe starts no survey, which would wait for the voter to catch up.
 const SURVEY_STALENESS_MAX: Duration = Duration::from_secs(5);
 
 impl Agent {
-    /// The repository that a request means; `None` if it names none and none is in use.
-    pub(super) fn resolve(&self, requested: &BackupTarget) -> Result<Option<BackupTarget>> {
-        let configured = &self.settings.target;
-        let [url, fixed] = [requested, configured].map(|it| it.url.trim_end_matches('/'));
-        let target = match (url, fixed) {
-            ("", "") => self.followed()?,
-            (_, "") => self.settings.complete(requested),
-            _ if url.is_empty() || resolved(url) == resolved(fixed) => configured.clone(),
-            _ => {
-                return Err(BackupError::Invalid(format!(
-                    "backup.url restricts this node to {fixed}"
-                )));
-            }
+    /// The repository in use, if any.
+    pub(super) fn target(&self) -> Result<Option<BackupTarget>> {
+        let target = match self.settings.target.url.trim_end_matches('/') {
+            "" => self.followed()?,
+            _ => self.settings.target.clone(),
         };
         Ok(Some(target).filter(|target| !target.url.is_empty()))
+    }
+
+    /// The repository that a request means; `None` if it names none and none is in use.
+    pub(super) async fn resolve(&self, requested: &BackupTarget) -> Result<Option<BackupTarget>> {
+        let url = requested.url.trim_end_matches('/');
+        let fixed = self.settings.target.url.trim_end_matches('/');
+        if url.is_empty() || !fixed.is_empty() && is_same_place(url, fixed).await {
+            self.target()
+        } else if fixed.is_empty() {
+            Ok(Some(self.settings.complete(requested)))
+        } else {
+            let cause = format!("backup.url restricts this node to {fixed}");
+            Err(BackupError::Invalid(cause))
+        }
     }
 
     fn followed(&self) -> Result<BackupTarget> {
@@ -108,7 +114,7 @@ pub fn stored_target(settings: &Settings, stores: &Stores) -> Result<Option<Back
 /// The repository that a node uses, if any.
 #[must_use]
 pub fn target_in_use(agent: &Agent) -> Option<BackupTarget> {
-    agent.resolve(&BackupTarget::default()).ok()?
+    agent.target().ok()?
 }
 
 /// The repository in use, for a probe.
@@ -122,7 +128,7 @@ pub struct Opened {
 /// Opens the repository in use. Fails if this voter could not archive to it.
 pub fn open_for_probe(agent: &Agent) -> BoxFuture<'_, Result<Option<Opened>>> {
     Box::pin(async move {
-        let Some(repository) = agent.repository()? else {
+        let Some(repository) = agent.repository().await? else {
             return Ok(None);
         };
         let checked = repository.with_spares();
@@ -142,7 +148,7 @@ pub fn open_for_probe(agent: &Agent) -> BoxFuture<'_, Result<Option<Opened>>> {
                     None => survey.exists && survey.is_done,
                 }
             }
-            Err(BackupError::NotFound(_)) if agent.has_seen(&repository)? => {
+            Err(BackupError::NotFound(_)) if agent.has_seen(&repository).await? => {
                 return Err(BackupError::NotFound(vanished(&repository)));
             }
             Err(BackupError::NotFound(_)) => false,

@@ -2,6 +2,11 @@
 //!
 //! A restored first voter stops every node of an earlier timeline that it reaches.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock};

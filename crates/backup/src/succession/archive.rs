@@ -165,6 +165,7 @@ impl<'a> Archive<'a> {
         };
         let options = at_any_level(workspace.options);
         let goes_on = with_stores(&path, workspace.identity, &options, compare).await?;
+        #[expect(clippy::disallowed_methods, reason = "in the data directory")]
         std::fs::remove_dir_all(path).map_err(local)?;
         Ok(goes_on)
     }

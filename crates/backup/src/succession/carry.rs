@@ -405,6 +405,7 @@ mod tests {
 
     #[test]
     fn commands_after_a_rewind_are_searched_for_restrictions() {
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         let directory = tempfile::tempdir().unwrap();
         let identity = Identity {
             cluster: "test".to_owned(),

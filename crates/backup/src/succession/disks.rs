@@ -1,5 +1,10 @@
 //! The surviving data directories, as sources of a new history.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::path::{Path, PathBuf};
 
 use banyan_consensus::internal::committed;

@@ -4,6 +4,11 @@
 //! Everything is planned on a copy of the survivor's state, so a dry run reports what the real one
 //! does. The survivor changes last, in one write.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::collections::BTreeSet;
 
 use banyan_consensus::internal::{append_recovery, first_entry, install_recovery};

@@ -1,5 +1,7 @@
 //! Starts a new history in a running cluster, when the repository holds writes that it lacks.
 
+#![expect(clippy::disallowed_methods, reason = "in the data directory")]
+
 use std::path::PathBuf;
 use std::sync::Arc;
 

@@ -2,15 +2,18 @@
 
 use std::{
     collections::BTreeMap,
-    fmt,
+    fmt, io,
+    net::SocketAddr,
     sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
+    vec,
 };
 
 use banyan_io::internal::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
 use banyan_wire::internal_v1::peer_client;
 use futures::{TryFutureExt as _, future::select_ok};
-use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
+use hyper_util::client::legacy::connect::{HttpConnector, dns::Name};
+use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tonic::transport::{Channel, Endpoint, Uri};
@@ -175,7 +178,7 @@ async fn connect(
 ) -> Result<TokioIo<Accepted<(), (), TlsStream<Watched>>>, BoxError> {
     let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
     let host = ServerName::try_from(host.to_owned())?;
-    let mut tcp = HttpConnector::new();
+    let mut tcp = HttpConnector::new_with_resolver(tower::service_fn(resolve));
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(TCP_TIMEOUT));
     let stream = Watched::new(tcp.oneshot(uri).await?.into_inner(), SILENCE_MAX, progress);
@@ -183,6 +186,10 @@ async fn connect(
     let stream = TlsConnector::from(config).connect(host, stream).await?;
     let revoked = tls.until(tls::rejects(stream.get_ref().1));
     Ok(TokioIo::new(Accepted::new(stream, (), ()).until(revoked)))
+}
+
+async fn resolve(name: Name) -> io::Result<vec::IntoIter<SocketAddr>> {
+    banyan_io::dns::resolve(name.as_str().to_owned()).await
 }
 
 #[derive(Debug, thiserror::Error)]

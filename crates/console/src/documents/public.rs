@@ -31,7 +31,7 @@ pub(crate) async fn respond(service: &Service, request: Request) -> Response {
     }
     let language = Language::of(request.headers(), request.uri());
     let result = if request.uri().path() == KEYS_PATH {
-        match service.document_keys() {
+        match service.document_keys().await {
             Ok(keys) => return ([(CONTENT_TYPE, KEY_SET_TYPE)], keys).into_response(),
             Err(_) => Err(UNAVAILABLE),
         }

@@ -1,5 +1,7 @@
 //! Completeness of the catalogues, and the choice of language.
 
+#![expect(clippy::disallowed_methods, reason = "tests read the sources")]
+
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -78,6 +78,10 @@ impl Boundaries {
     ///
     /// # Errors
     /// The file is unreadable, malformed or too large.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "runs at the start, or on a `Resource`"
+    )]
     pub fn load(file: &Path) -> Result<Self, BoundariesError> {
         let mut json = Vec::new();
         std::fs::File::open(file)?

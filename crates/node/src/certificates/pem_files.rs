@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fmt, fs};
 
 use banyan_consensus::PeerTls;
+use banyan_io::blocking::Resource;
 use rustls_pki_types::pem::{self, PemObject};
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
@@ -26,7 +27,16 @@ impl fmt::Debug for PemFiles {
 }
 
 impl PemFiles {
-    /// An unreadable file is reported when it is used.
+    /// Where a running node calls [`PemFiles::read`].
+    pub(crate) fn resource(paths: &TlsFiles) -> Resource {
+        Resource::new(format!("certificates in {}", paths.dir().display()), 2)
+    }
+
+    /// An unreadable file is reported when it is used. Blocks.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "runs at the start, or on a `Resource`"
+    )]
     pub(crate) fn read(paths: &TlsFiles) -> Self {
         let contents = [
             paths.peer_certificate(),

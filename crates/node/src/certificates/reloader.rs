@@ -82,7 +82,8 @@ impl Certificates {
             |(this, seen), run| {
                 let (polled, before) = (Arc::clone(this), seen.take());
                 Box::pin(async move {
-                    let poll = tokio::task::spawn_blocking(move || polled.poll(before));
+                    let directory = PemFiles::resource(this.config.tls());
+                    let poll = directory.run(move || polled.poll(before));
                     let (files, polls) = seen.insert(poll.await.map_err(|it| it.to_string())?);
                     this.report_expiries(run.service);
                     if *polls > 0 && this.active().files != *files {

@@ -4,6 +4,11 @@
 //! reported, not the first. A wrong value always refuses; an unknown key refuses in `config check` and only
 //! warns at start, so that a rollback in a distant province is not blocked by a newer file.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
+
 mod abis;
 mod access_log;
 mod backup;

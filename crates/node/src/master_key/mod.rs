@@ -1,5 +1,10 @@
 //! The master key that wraps a node's key ring: in a file, a systemd credential or a token.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs at the start, or on a `Resource`"
+)]
+
 mod token;
 
 use std::os::unix::fs::MetadataExt as _;

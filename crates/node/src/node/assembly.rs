@@ -270,7 +270,7 @@ impl Node {
 
     /// The certificates in use.
     #[must_use]
-    pub fn certificates(&self) -> &Certificates {
+    pub fn certificates(&self) -> &Arc<Certificates> {
         &self.certificates
     }
 
@@ -320,9 +320,6 @@ impl Node {
         });
         // What would have healed it has ended with the edge.
         self.stores.disk().delay_syncs(Duration::ZERO);
-        if let Err(cause) = banyan_storage::internal::repair_key_ring(&self.stores) {
-            tracing::error!(cause, "a damaged copy of the key ring was not replaced");
-        }
         let closed = self.stores.closed();
         let (stores, raft) = (self.stores, self.raft);
         let users = (self.consensus, self.service, self.readiness);
@@ -333,6 +330,10 @@ impl Node {
             // A restart then replays less; what is not flushed is in the log.
             if let Err(fault) = stores.state.flush().wait() {
                 tracing::error!(%fault, "the state was not flushed");
+            }
+            // This waits for a rotation, whose token may hang.
+            if let Err(cause) = banyan_storage::internal::repair_key_ring(&stores) {
+                tracing::error!(cause, "a damaged copy of the key ring was not replaced");
             }
             drop(users);
             raft.shutdown_timeout(RUNTIME_STOP_MAX);

@@ -1,5 +1,7 @@
 //! `banyand verify`: the state of a node that does not run, held against itself.
 
+#![expect(clippy::disallowed_methods, reason = "in the data directory")]
+
 use std::fs;
 use std::io;
 use std::num::NonZeroUsize;

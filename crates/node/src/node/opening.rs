@@ -121,7 +121,7 @@ pub(super) fn timing(config: &NodeConfig) -> Timing {
 pub(super) fn runtime(name: &'static str, threads: usize) -> Result<Runtime, StartError> {
     Builder::new_multi_thread()
         .worker_threads(threads)
-        // For names of peers, each of which may take seconds to resolve, and for reading what is sent of a snapshot. They end when nothing is to do.
+        // For computation and the data directory. Other blocking calls use `banyan_io::blocking`.
         .max_blocking_threads(64)
         .thread_name(name)
         .enable_all()

@@ -1,5 +1,10 @@
 //! `banyand recover`: a cluster that has lost the majority of its voters for good goes on from this node.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

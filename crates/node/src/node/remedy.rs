@@ -204,6 +204,7 @@ impl Remedy {
         let master = config.encryption.as_ref().map(|it| &it.master);
         let master = master.filter(|_| is_encrypted(config.data_dir()));
         let images = config.images.as_ref();
+        #[expect(clippy::disallowed_methods, reason = "in the data directory")]
         let images = images.filter(|_| config.data_dir().join("log").exists());
         let absent = master.and_then(|it| it.current.absence());
         absent.or_else(|| crate::master_key::absence_of(&images?.key_file))

@@ -23,7 +23,7 @@ use tokio::time::sleep;
 use super::assembly::STORES_CLOSE_MAX;
 use super::error::StartError;
 use super::opening::{identity, store_options};
-use crate::certificates::Credentials;
+use crate::certificates::{Credentials, PemFiles};
 use crate::config::NodeConfig;
 use crate::logging::chain;
 
@@ -106,7 +106,9 @@ async fn replace_while_serving(service: &Service, config: &NodeConfig) -> Result
     if state_damage(&stores.fault()).is_none() || donors(config).is_empty() {
         return Ok(Outcome::Idle);
     }
-    let tls = peer_tls(config).map_err(|it| chain(&it))?;
+    let (files, owned) = (PemFiles::resource(config.tls()), config.clone());
+    let tls = files.run(move || peer_tls(&owned).map_err(|it| chain(&it)));
+    let tls = tls.await.map_err(|it| it.to_string())??;
     // It keeps the files in place until the process is replaced.
     let _held = std::mem::ManuallyDrop::new(fetch(stores, config, tls).await?);
     service.consensus.step_down(HAND_OVER_MAX).await;

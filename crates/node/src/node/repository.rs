@@ -1,5 +1,10 @@
 //! `banyand backup`: the operations of `banyan backup` that need no running cluster.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "runs only in a command, not while serving"
+)]
+
 use std::path::{Path, PathBuf};
 
 use banyan_backup::internal::DiskSource;

@@ -1,14 +1,20 @@
 //! Checks that the configuration, keys and certificates now on disk would start this node again.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the whole check runs on a `Resource`"
+)]
+
 use std::net::{IpAddr, ToSocketAddrs as _};
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_io::blocking::Resource;
 use banyan_objects::Keys;
 use banyan_objects::internal::keys_of;
 use banyan_service::Service;
 use banyan_service::clock::SharedClock;
-use banyan_service::internal::{Files, RESTART_CHECK, observe_files};
+use banyan_service::internal::{Files, RESTART_CHECK, observe_files, observe_hung_files};
 use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_storage::check_master_key;
 use banyan_storage::internal::check_directory;
@@ -21,6 +27,7 @@ use crate::logging::chain;
 use crate::master_key::Source;
 
 const PERIOD: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) fn job(running: &NodeConfig) -> Job {
     let running = Arc::new(running.clone());
@@ -33,9 +40,13 @@ pub(super) fn job(running: &NodeConfig) -> Job {
         |running, run| {
             let (running, service) = (Arc::clone(running), run.service.clone());
             Box::pin(async move {
+                let name = format!("files and hosts named in {}", running.file().display());
                 let check = move || observe_files(&service, read_files(&service, &running));
-                let checked = tokio::task::spawn_blocking(check).await;
-                checked.map(|()| Outcome::Done).map_err(|it| it.to_string())
+                let checked = Resource::new(name, 1).run_within(TIMEOUT, check).await;
+                checked
+                    .map(|()| Outcome::Done)
+                    .map_err(|it| it.to_string())
+                    .inspect_err(|cause| observe_hung_files(run.service, cause.clone()))
             })
         },
     )

@@ -230,10 +230,6 @@ fn newborn(number: u64, province: &str) -> v1::Command {
 }
 
 #[test]
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the environment locates the test data"
-)]
 #[ignore = "needs BANYAN_TEST_DATA"]
 fn dataset_real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
     let data = std::env::var_os("BANYAN_TEST_DATA")

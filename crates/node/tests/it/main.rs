@@ -1,4 +1,9 @@
 //! Integration tests of a node: real clusters in this process, driven over TLS with generated clients.
+
+#![expect(
+    clippy::disallowed_methods,
+    reason = "tests use files and sockets directly"
+)]
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod access_log;
@@ -24,6 +29,7 @@ mod feed;
 mod followers;
 mod forecast;
 mod forwarding;
+mod hangs;
 mod health;
 mod http_edge;
 mod integrators;

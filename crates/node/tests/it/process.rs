@@ -26,9 +26,9 @@ use super::people::{self, HA_NOI};
 use super::roles::leaf;
 
 /// A node of a test cluster that runs as a process of its own.
-struct Process {
-    cluster: TestCluster,
-    child: Child,
+pub(crate) struct Process {
+    pub(crate) cluster: TestCluster,
+    pub(crate) child: Child,
 }
 
 impl Process {
@@ -40,7 +40,7 @@ impl Process {
     }
 
     /// Takes the place of the first node, which has been stopped.
-    fn spawn(cluster: TestCluster, prepare: &str, more: &str) -> Self {
+    pub(crate) fn spawn(cluster: TestCluster, prepare: &str, more: &str) -> Self {
         let config = cluster.folder.path().join("central-1.toml");
         let log = fs::File::create(cluster.folder.path().join("log")).unwrap();
         let child = Command::new("sh")
@@ -102,7 +102,7 @@ impl Process {
         }
     }
 
-    fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         kill(
             Pid::from_raw(i32::try_from(self.child.id()).unwrap()),
             signal,
@@ -122,7 +122,7 @@ impl Process {
             .unwrap();
     }
 
-    fn ended(&mut self) -> ExitStatus {
+    pub(crate) fn ended(&mut self) -> ExitStatus {
         let begun = Instant::now();
         loop {
             if let Some(status) = self.child.try_wait().unwrap() {

@@ -3,10 +3,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
+use std::process::Command;
+use std::time::Duration;
 
 use banyan_objects::{Error, Objects};
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use tokio::net::TcpSocket;
+use tokio::time::timeout;
 
 use crate::fixture::Fixture;
 
@@ -80,6 +83,41 @@ async fn hanging_site_is_bypassed_then_tried_last() {
     assert_eq!(silent.incoming().map_while(Result::ok).count(), 1);
     let error = objects.get("absent").await.unwrap_err().to_string();
     assert!(error.contains("north: timed out"), "{error}");
+}
+
+#[test]
+fn hanging_directory_leaves_the_blocking_pool_free() {
+    let fixture = Fixture::directories();
+    let objects = fixture.open_pair();
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime
+        .enable_time()
+        .max_blocking_threads(1)
+        .build()
+        .unwrap();
+    runtime.block_on(async {
+        objects.put("x", DATA).await.unwrap();
+        let copy = fixture.path("north/x");
+        fs::remove_file(&copy).unwrap();
+        assert!(Command::new("mkfifo").arg(copy).status().unwrap().success());
+        // More than the directory's threads.
+        let checks = join_all((0..100).map(|_| objects.is_durable("x"))).await;
+        checks.into_iter().for_each(assert_unavailable);
+        assert_eq!(objects.get("x").await.unwrap(), DATA);
+        let other = timeout(Duration::from_secs(60), tokio::task::spawn_blocking(|| ()));
+        other.await.unwrap().unwrap();
+    });
+}
+
+#[tokio::test]
+async fn a_directory_lists_more_than_one_page() {
+    let fixture = Fixture::directories();
+    fs::create_dir(fixture.path("north/many")).unwrap();
+    let names = BTreeSet::from_iter((0..2_048).map(|index| format!("many/{index}")));
+    for name in &names {
+        fs::write(fixture.path("north").join(name), b"").unwrap();
+    }
+    assert_eq!(fixture.open_pair().list("many").await.unwrap().names, names);
 }
 
 /// The return type also checks that every operation can run in a spawned task.

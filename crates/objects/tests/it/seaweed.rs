@@ -77,7 +77,6 @@ impl Drop for Seaweed {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "tests take no arguments")]
 fn program() -> PathBuf {
     let tools = std::env::var_os("BANYAN_TOOLS").map(PathBuf::from);
     let installed = tools.and_then(|tools| tools.join("seaweedfs/bin/weed").canonicalize().ok());

@@ -1,11 +1,18 @@
 //! Reads the stable keys of the reports that `banyan drill` files as `TIME-SCENARIO/report.json`.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "`list` makes every call on a `Resource`"
+)]
+
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read as _};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
+use banyan_io::blocking::Resource;
 use banyan_wire::v1::DrillSummary;
 use serde_json::Value;
 
@@ -14,8 +21,13 @@ const REPORT_BYTES_MAX: u64 = 8 << 20;
 const VIOLATIONS_MAX: usize = 10;
 const TEXT_CHARS_MAX: usize = 500;
 
-/// The latest reports, newest first. An unreadable report is listed by its folder only. Blocks.
-pub(super) fn list(directory: &Path) -> io::Result<Vec<DrillSummary>> {
+/// The latest reports, newest first. An unreadable report is listed by its folder only.
+pub(super) async fn list(directory: Arc<Path>) -> io::Result<Vec<DrillSummary>> {
+    let reports = Resource::new(format!("drill reports in {}", directory.display()), 2);
+    reports.run(move || read_all(&directory)).await?
+}
+
+fn read_all(directory: &Path) -> io::Result<Vec<DrillSummary>> {
     // The first drill creates the directory.
     if !directory.try_exists()? {
         return Ok(Vec::new());

@@ -3,6 +3,8 @@
 //! Nothing can be replicated during an outage, so each node keeps its own file. The file's
 //! modification time is the node's last sign of life, which dates a crash without periodic syncs.
 
+#![expect(clippy::disallowed_methods, reason = "in the data directory")]
+
 use std::cmp::Reverse;
 use std::time::{Duration, UNIX_EPOCH};
 use std::{fs, io};

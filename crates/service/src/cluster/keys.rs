@@ -4,16 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::DiskSpace;
+use banyan_io::blocking::Resource;
 use banyan_storage::{Encryption, Pace};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
-use tokio::task::spawn_blocking;
 
 use crate::health::files::RESTART_CHECK;
 use crate::jobs::{Job, Outcome, Placement};
 use crate::{CallContext, Service};
 
 const JOB: &str = "encryption";
+const THREADS: usize = 4;
+const TIMEOUT: Duration = Duration::from_secs(50);
 
 /// Rewrites plain files and those under an earlier key, at `rate` bytes a second.
 #[must_use]
@@ -35,11 +37,13 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
         return Ok(Outcome::Idle);
     };
     let (checked, stores) = (Arc::clone(&encryption), service.stores.clone());
-    let repaired = spawn_blocking(move || banyan_storage::internal::repair_key_ring(&stores)).await;
-    repaired.map_err(|it| it.to_string())??;
-    let changed = spawn_blocking(move || changed_master_key(&checked)).await;
-    observe_master_key(service, changed.map_err(|it| it.to_string())?);
-    if encryption.is_settled() {
+    let check = with_master_key(service, move || {
+        banyan_storage::internal::repair_key_ring(&stores)
+            .map(|()| (changed_master_key(&checked), checked.is_settled()))
+    });
+    let (changed, is_settled) = check.await.map_err(|it| it.to_string())??;
+    observe_master_key(service, changed);
+    if is_settled {
         return Ok(Outcome::Done);
     }
     let disk_low = async {
@@ -54,6 +58,15 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
     }
     tracing::info!("all files are encrypted under the active data key");
     Ok(Outcome::Done)
+}
+
+/// Runs work that reads the master key's files, calls its token, or waits for a rotation that does.
+async fn with_master_key<T: Send + 'static>(
+    service: &Service,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> std::io::Result<T> {
+    let name = format!("master key of {}", service.stores.directory().display());
+    Resource::new(name, THREADS).run_within(TIMEOUT, work).await
 }
 
 fn observe_master_key(service: &Service, changed: Option<String>) {
@@ -80,7 +93,7 @@ pub(crate) async fn get_keys(
     _: &v1::GetKeysRequest,
 ) -> Result<v1::KeyStatus, ErrorDetail> {
     let stores = service.stores.clone();
-    let status = spawn_blocking(move || {
+    let status = with_master_key(service, move || {
         let mut status = v1::KeyStatus::default();
         let mut changed = None;
         if let Some(encryption) = stores.encryption() {
@@ -127,7 +140,7 @@ pub(crate) async fn rotate_key(
     let encryption = service.stores.encryption().cloned();
     let encryption = encryption.ok_or_else(|| failed("this node has no [encryption] section"))?;
     let master = request.master;
-    let rotated = spawn_blocking(move || match master {
+    let rotated = with_master_key(service, move || match master {
         true => encryption.rotate_master_key(),
         false => encryption.rotate_data_key(),
     });

@@ -41,13 +41,10 @@ pub(crate) async fn get_overview(
     }
     match service.drill_reports.clone() {
         _ if !request.drills => {}
-        Some(directory) => {
-            let list = move || Ok(drill_reports::list(&directory));
-            match service.read_apart(context, list).await? {
-                Ok(drills) => overview.drills = drills,
-                Err(error) => overview.drills_failure = format!("drills.reports_dir: {error}"),
-            }
-        }
+        Some(directory) => match drill_reports::list(directory).await {
+            Ok(drills) => overview.drills = drills,
+            Err(error) => overview.drills_failure = format!("drills.reports_dir: {error}"),
+        },
         None => overview.drills_failure = "drills.reports_dir is not set".into(),
     }
     if request.history {

@@ -300,6 +300,7 @@ mod tests {
 
     #[test]
     fn a_recount_after_a_rewind_leaves_out_other_days() {
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         let directory = tempfile::tempdir().unwrap();
         let identity = Identity {
             cluster: "test".to_owned(),

@@ -92,7 +92,7 @@ pub(crate) async fn sign_with_peer_key(
         today,
     );
     document.facts = statement.facts();
-    document.specimen = service.has_specimen_keys();
+    document.specimen = service.has_specimen_keys().await?;
     Ok(v1::IssueDocumentResponse {
         pdf: print::pdf(service, context, &document, None, &code).await?,
         document: Some(document),

@@ -22,7 +22,7 @@ pub(crate) async fn verify_confirmation(
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
     faults.none(())?;
-    let signed = documents::authenticate(service, &request.code)?;
+    let signed = documents::authenticate(service, &request.code).await?;
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;

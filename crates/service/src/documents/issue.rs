@@ -11,7 +11,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::facts::{Stated, gather};
-use super::keys::unusable;
+use super::keys::{Signer, unusable};
 use super::parents::{as_parent, withheld};
 use super::print;
 use super::refusal::Refusal;
@@ -129,18 +129,20 @@ async fn sign(
     facts: Vec<v1::DocumentFact>,
     now: Timestamp,
 ) -> Result<v1::IssueDocumentResponse, ErrorDetail> {
-    let (settings, today) = (&service.documents.settings, CalendarDate::in_viet_nam(now));
+    let today = CalendarDate::in_viet_nam(now);
     // The portal of an upgraded cluster keeps its confirmations until the key is installed.
     if kind.subject == Subject::Residence
         && !service.test_copy
-        && !settings.has_keys()
+        && !service.has_document_keys().await?
         && let Some(statement) = reading.read(|view| Statement::of(view, person, today, today))?
     {
         return sign_with_peer_key(service, context, reading, &statement, now).await;
     }
     let head = print::letterhead(service, context, reading, kind.prefix, today)?;
     let document = v1::IssuedDocument { facts, ..head };
-    let (document, claims, code) = seal(service, kind, person.whose().text(), document, now)?;
+    let signer = service.document_signer().await?;
+    let (document, claims, code) =
+        seal(service, &signer, kind, person.whose().text(), document, now)?;
     Ok(v1::IssueDocumentResponse {
         pdf: print::pdf(service, context, &document, Some(&claims), &code).await?,
         document: Some(document),
@@ -152,14 +154,12 @@ async fn sign(
 /// Signs a letterhead with its facts. Returns the whole document, its claims and its code.
 pub(super) fn seal(
     service: &Service,
+    signer: &Signer,
     kind: &Kind,
     sub: String,
     head: v1::IssuedDocument,
     now: Timestamp,
 ) -> Result<(v1::IssuedDocument, Claims, String), ErrorDetail> {
-    if service.test_copy {
-        return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
-    }
     let (settings, facts) = (&service.documents.settings, head.facts);
     let signed = facts.iter().filter(|it| kind.signs(&it.name));
     let mut claims = Claims {
@@ -176,16 +176,16 @@ pub(super) fn seal(
             .map(|it| (it.name.clone(), it.value.clone()))
             .collect(),
     };
-    let key = settings.signing_key()?;
-    let specimen = settings.key_set()?.signs_specimens(&key);
-    let mut code = claims.sign(&key).map_err(|it| unusable(KEY_FILE, it))?;
+    let mut code = claims
+        .sign(&signer.key)
+        .map_err(|it| unusable(KEY_FILE, it))?;
     if let Some(url) = &settings.public_url {
         // Browsers do not send the fragment, so the facts reach no proxy's log.
         code = format!("{url}#{code}");
     }
     let document = v1::IssuedDocument {
         facts,
-        specimen,
+        specimen: signer.is_specimen,
         ..claims.document(kind)
     };
     Ok((document, claims, code))

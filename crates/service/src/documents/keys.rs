@@ -1,11 +1,27 @@
 //! Reads the key files. Each use reads them again, so a rotation or revocation needs no reload.
 
+#![expect(
+    clippy::disallowed_methods,
+    reason = "requests read through `read_key_files`"
+)]
+
+use std::sync::Arc;
+
 use banyan_document::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
+use banyan_io::blocking::Resource;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::Settings;
 use crate::{CallContext, Service};
+
+const THREADS: usize = 4;
+
+/// The key that signs documents, and whether they are specimens.
+pub(crate) struct Signer {
+    pub(super) key: SigningKey,
+    pub(super) is_specimen: bool,
+}
 
 pub(super) fn unusable(file: &str, cause: impl std::fmt::Display) -> ErrorDetail {
     ErrorDetail::new(Code::DocumentKeyMissing, format!("{file}: {cause}"))
@@ -21,16 +37,15 @@ impl Settings {
         parse(&text.map_err(|it| unusable(file, it))?).map_err(|it| unusable(file, it))
     }
 
-    pub(super) fn key_set(&self) -> Result<KeySet, ErrorDetail> {
+    fn key_set(&self) -> Result<KeySet, ErrorDetail> {
         self.read(KEY_SET_FILE, KeySet::parse)
     }
 
-    /// Whether the node has been given document keys. One upgraded from 0.2.0 starts without.
-    pub(super) fn has_keys(&self) -> bool {
+    fn has_keys(&self) -> bool {
         self.key_dir.join(KEY_SET_FILE).exists()
     }
 
-    /// The key that signs documents.
+    /// The key that signs documents. Blocks.
     ///
     /// # Errors
     /// It is missing or damaged, or verifiers would not trust it.
@@ -47,14 +62,47 @@ impl Settings {
 }
 
 impl Service {
+    async fn read_key_files<T: Send + 'static>(
+        &self,
+        read: fn(&Settings) -> Result<T, ErrorDetail>,
+    ) -> Result<T, ErrorDetail> {
+        let documents = Arc::clone(&self.documents);
+        let name = format!("document keys in {}", documents.settings.key_dir.display());
+        let files = Resource::new(name, THREADS);
+        let result = files.run(move || read(&documents.settings)).await;
+        result.map_err(|it| unusable(KEY_SET_FILE, it))?
+    }
+
+    pub(super) async fn document_key_set(&self) -> Result<KeySet, ErrorDetail> {
+        self.read_key_files(Settings::key_set).await
+    }
+
+    /// Whether the node has been given document keys. One upgraded from 0.2.0 starts without.
+    pub(super) async fn has_document_keys(&self) -> Result<bool, ErrorDetail> {
+        self.read_key_files(|it| Ok(it.has_keys())).await
+    }
+
+    pub(crate) async fn document_signer(&self) -> Result<Signer, ErrorDetail> {
+        if self.test_copy {
+            return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
+        }
+        self.read_key_files(|settings| {
+            let key = settings.signing_key()?;
+            let is_specimen = settings.key_set()?.signs_specimens(&key);
+            Ok(Signer { key, is_specimen })
+        })
+        .await
+    }
+
     /// Whether this cluster's documents are specimens. That includes codes of release 0.2.0, whose
     /// peer key comes from the same PKI as the document keys.
-    pub(crate) fn has_specimen_keys(&self) -> bool {
-        let keys = self.documents.settings.key_set();
-        keys.is_ok_and(|it| it.is_specimen())
+    pub(crate) async fn has_specimen_keys(&self) -> Result<bool, ErrorDetail> {
+        self.read_key_files(|it| Ok(it.key_set().is_ok_and(|it| it.is_specimen())))
+            .await
     }
 
     /// The id of the signing key, then those of the keys that verify. `None` if the node has no keys.
+    /// Blocks.
     pub(crate) fn document_key_ids(&self) -> Option<Result<Vec<String>, String>> {
         let settings = &self.documents.settings;
         let ids = || {
@@ -71,8 +119,8 @@ impl Service {
     ///
     /// # Errors
     /// The node has none.
-    pub fn document_keys(&self) -> Result<String, ErrorDetail> {
-        Ok(self.documents.settings.key_set()?.to_json())
+    pub async fn document_keys(&self) -> Result<String, ErrorDetail> {
+        Ok(self.document_key_set().await?.to_json())
     }
 }
 
@@ -82,6 +130,6 @@ pub(crate) async fn get_document_keys(
     _: &v1::GetDocumentKeysRequest,
 ) -> Result<v1::GetDocumentKeysResponse, ErrorDetail> {
     Ok(v1::GetDocumentKeysResponse {
-        key_set: service.document_keys()?,
+        key_set: service.document_keys().await?,
     })
 }

@@ -71,7 +71,7 @@ impl Service {
             .filter(|_| self.has_public_page());
         let principal =
             principal.ok_or_else(|| ErrorDetail::new(Code::MethodUnknown, "no such page"))?;
-        let signed = authenticate(self, code)?;
+        let signed = authenticate(self, code).await?;
         let person = signed.as_ref().ok().map(|signed| match signed {
             Signed::Document(it) => it.claims.sub.clone(),
             Signed::Legacy(it) => it.person.get().to_string(),

@@ -8,6 +8,7 @@ use banyan_domain::{
 };
 use banyan_wire::v1::{self, ErrorDetail};
 
+use super::keys::Signer;
 use super::{issue, print};
 use crate::Service;
 use crate::persons::amendments::Amendments;
@@ -16,6 +17,7 @@ use crate::places;
 /// Returns the code and the PDF. A reprint still names the officer who took the item in.
 pub(crate) fn slip(
     service: &Service,
+    signer: &Signer,
     item: &v1::OutboxItem,
 ) -> Result<(String, Vec<u8>), ErrorDetail> {
     let day = CalendarDate::in_viet_nam(Timestamp(item.intake_ms));
@@ -50,7 +52,8 @@ pub(crate) fn slip(
         })
     })?;
     let now = Timestamp(service.clock.now_ms());
-    let (document, claims, code) = issue::seal(service, SLIP, item.tracking.clone(), head, now)?;
+    let (document, claims, code) =
+        issue::seal(service, signer, SLIP, item.tracking.clone(), head, now)?;
     let pdf = print::draw(
         &print::sheet(&document, Some(&claims), &code),
         document.specimen,

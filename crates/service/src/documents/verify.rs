@@ -34,7 +34,7 @@ pub(crate) enum Signed {
 pub(crate) struct Assessment {
     pub(crate) validity: Validity,
     pub(crate) person: Option<PersonId>,
-    /// What the code holds.
+    /// What the code holds, without the specimen mark.
     document: v1::IssuedDocument,
     /// If the registry agrees: all printed facts, and the persons whom they name.
     confirmed: Option<(Vec<v1::DocumentFact>, Vec<PersonId>)>,
@@ -48,7 +48,7 @@ pub(crate) async fn verify_document(
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
     let access = Access::new(METHOD, faults.none(purpose)?, Vec::new());
-    match authenticate(service, &request.code)? {
+    match authenticate(service, &request.code).await? {
         Ok(signed) => check(service, context, &signed, access).await,
         Err(cause) => {
             let number = tracking_number(&request.code);
@@ -70,7 +70,7 @@ pub(super) fn invalid(cause: Invalid) -> v1::VerifyDocumentResponse {
 }
 
 /// Checks the signature of a code of either format.
-pub(crate) fn authenticate(
+pub(crate) async fn authenticate(
     service: &Service,
     scanned: &str,
 ) -> Result<Result<Signed, Invalid>, ErrorDetail> {
@@ -81,7 +81,7 @@ pub(crate) fn authenticate(
     if KeySet::default().verify(scanned).err() == Some(Invalid::Malformed) {
         return Ok(Err(Invalid::Malformed));
     }
-    let verified = service.documents.settings.key_set()?.verify(scanned);
+    let verified = service.document_key_set().await?.verify(scanned);
     Ok(verified.map(|it| Signed::Document(Box::new(it))))
 }
 
@@ -96,6 +96,7 @@ pub(super) async fn check(
     {
         return check_slip(service, context, slip, access).await;
     }
+    let is_specimen = service.has_specimen_keys().await?;
     let deadline = Deadline(Instant::now() + LEADER_WAIT.min(context.remaining() / 2));
     let (reading, is_current) = match service
         .open_latest(&CallContext {
@@ -113,6 +114,7 @@ pub(super) async fn check(
         mut document,
         confirmed,
     } = assess(service, &reading, signed)?;
+    document.specimen = is_specimen;
     let (kind, issued, is_key_revoked) = match signed {
         // The time of issue is rounded down to a second.
         Signed::Document(it) => (
@@ -173,7 +175,7 @@ async fn check_slip(
             (access.checked, access.case_number) = (vec![slip.kind.name], tracking.to_string());
             v1::VerifyDocumentResponse {
                 validity: Validity::Authentic.into(),
-                document: Some(slip.document(service.has_specimen_keys())),
+                document: Some(slip.document(service.has_specimen_keys().await?)),
                 ..track(service, tracking)?
             }
         }
@@ -201,10 +203,7 @@ pub(crate) fn assess(
                 },
                 person: Some(claim.person),
                 document: statement::dated(
-                    v1::IssuedDocument {
-                        specimen: service.has_specimen_keys(),
-                        ..Default::default()
-                    },
+                    v1::IssuedDocument::default(),
                     CalendarDate::in_viet_nam(claim.issued),
                 ),
                 confirmed: found.map(|it| (it.facts(), it.persons)),
@@ -257,7 +256,7 @@ pub(crate) fn assess(
             None => Validity::Outdated,
         },
         person: person.map(|it| it.person),
-        document: verified.document(service.has_specimen_keys()),
+        document: claims.document(kind),
         confirmed: stated.map(|it| (it.facts, it.named)),
     })
 }

@@ -3,7 +3,7 @@
 use banyan_consensus::{ClockVerdict, DiskSpace, Role, Status};
 use banyan_wire::v1::OutboxStatus;
 
-use super::evidence::failure;
+use super::evidence::{failure, plain};
 use super::{Check, Health};
 use crate::Service;
 use crate::cluster::time::Times;
@@ -45,6 +45,10 @@ impl Service {
         self.check_backups(&mut health);
         self.check_probes(status, &mut health);
         check_outbox(&self.outbox_status(None), self.clock.now_ms(), &mut health);
+        let hung = banyan_io::blocking::hung();
+        if !hung.is_empty() {
+            health.add(Check::IO_HUNG, plain(&hung.join(", ")));
+        }
         for (name, error) in self.jobs.failing() {
             health.add(Check::JOB_FAILING, format!("{name}: {error}"));
         }

@@ -65,6 +65,7 @@ pub fn observe_files(service: &Service, files: Files) {
         own.keys = keys;
     });
     let repaired_ms = last_repair(service.stores.directory());
+    #[expect(clippy::disallowed_methods, reason = "in the data directory")]
     let has_loss_report = service.stores.directory().join(LOSS_REPORT).exists();
     let site_mismatch = files
         .topology
@@ -78,6 +79,13 @@ pub fn observe_files(service: &Service, files: Files) {
     if let Some(topology) = files.topology {
         seen.topology = Some(topology.into());
     }
+}
+
+/// Records that the node's files cannot be read, so that a restart would hang too.
+pub fn observe_hung_files(service: &Service, cause: String) {
+    service
+        .findings()
+        .update(|own| own.restart = probe(Err(cause)));
 }
 
 fn site_mismatch(service: &Service, topology: &Topology) -> Option<String> {

@@ -86,7 +86,8 @@ pub(crate) async fn get_outbox_item(
             ));
         }
         let (printer, item) = (service.clone(), item.clone());
-        let print = move || crate::documents::slip(&printer, &item);
+        let signer = service.document_signer().await?;
+        let print = move || crate::documents::slip(&printer, &signer, &item);
         let (code, pdf) = service.read_apart(context, print).await?;
         (response.slip_code, response.slip_pdf) = (code, pdf.into());
     }

@@ -1,11 +1,13 @@
 //! Confines a panic to the request that caused it. Any other panic ends the process.
 
+use std::backtrace::Backtrace;
 use std::cell::Cell;
 use std::future::poll_fn;
 use std::panic::{self, AssertUnwindSafe};
 use std::pin::Pin;
 use std::task::Poll;
 
+use banyan_io::output;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
@@ -16,14 +18,17 @@ thread_local! {
 /// Makes every panic outside [`contain`] abort the process. A thread that applies the log or writes
 /// to a store must not leave a node running that has lost it.
 pub fn abort_outside_requests() {
-    let report = panic::take_hook();
-    panic::set_hook(Box::new(move |info| {
+    panic::set_hook(Box::new(|info| {
         if IN_REQUEST.get() {
             // The message may quote the request.
             let location = info.location().map(ToString::to_string);
             tracing::error!(location, "a request failed with a panic");
         } else {
-            report(info);
+            // The default hook would never return if standard error is blocked.
+            let (thread, backtrace) = (std::thread::current(), Backtrace::capture());
+            let name = thread.name().unwrap_or("unnamed");
+            output::print(format_args!("thread '{name}' {info}\n{backtrace}"));
+            output::flush();
             std::process::abort();
         }
     }));

@@ -69,6 +69,8 @@ macro_rules! health_conditions {
                 "the data directory holds unencrypted personal data";
             MASTER_KEY_CHANGED "master_key_changed" Nothing Warning Nodes "operate/encryption.md"
                 "the master key in use is not the configured one";
+            IO_HUNG "io_hung" Nothing Warning Nodes "operate/health.md"
+                "a directory, file, token, name server or the log output does not respond";
             JOB_FAILING "job_failing" Nothing Warning Nodes "operate/jobs.md"
                 "a background job fails";
             OUTBOX_DELAYED "outbox_delayed" Nothing Warning Nodes "guides/outbox.md"

@@ -29,10 +29,10 @@ const ARROWS: &[(&str, &str)] = &[
     ("issuance", "card client wire"),
     ("storage", "domain encrypted-fs io seeded-bugs wire"),
     ("consensus", "domain io seeded-bugs storage wire"),
-    ("backup", "consensus domain objects storage wire"),
+    ("backup", "consensus domain io objects storage wire"),
     (
         "service",
-        "abis-client backup card consensus document domain objects outbox storage topology wire",
+        "abis-client backup card consensus document domain io objects outbox storage topology wire",
     ),
     (
         "node",
