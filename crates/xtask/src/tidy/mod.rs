@@ -1,6 +1,7 @@
 //! The house rules that no compiler knows. Each check reads the tree and answers with faults; all run, always.
 
 mod arrows;
+mod clippy;
 mod documents;
 mod fault;
 mod gates;
@@ -21,6 +22,7 @@ type Check = fn(&Tree) -> Vec<Fault>;
 
 const CHECKS: &[Check] = &[
     arrows::check,
+    clippy::check,
     manifests::check,
     names::check,
     gates::check,
