@@ -205,7 +205,14 @@ fn check_kept(
                 // A passed biometric check changes the file without a history entry.
                 let kept = match step {
                     Some(CardStep::RecordScreening(it)) if it.findings.is_empty() => {
+                        // A later merge or parting has the file screened again.
+                        let holder = view.version(card.person)?;
+                        let mut links = holder.iter().flat_map(|it| &it.links);
                         card.checks.screened
+                            || links.any(|it| {
+                                it.tie.is_of_records()
+                                    && it.tie != banyan_domain::RelationshipRole::MayBeSame
+                            })
                     }
                     Some(CardStep::RecordHolderCheck(it)) if it.findings.is_empty() => {
                         card.checks.holder_until.is_some() || card.version > made.version

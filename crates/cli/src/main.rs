@@ -460,6 +460,7 @@ mod tests {
             "card collect",
             "biometric clear",
             "biometric confirm",
+            "biometric resolve",
             "biometric require",
             "biometric suspend",
             "unit country",

@@ -189,6 +189,8 @@ impl Worker {
         mut cards: Vec<v1::Card>,
         report: &mut Report,
     ) -> Result<Vec<Job>, WorkerError> {
+        // These wait for the centre, and stay in the queue.
+        cards.retain(|card| card.stopped_by == 0);
         let now_ms = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
         report.leased += cards
             .extract_if(.., |card| i128::from(card.lease_until_ms) > now_ms)

@@ -24,6 +24,8 @@ pub(crate) enum Command {
     Clear(review::Decide),
     /// Uphold a file's findings, which rejects the application or refuses the delivery (centre)
     Confirm(review::Decide),
+    /// Let a person's files proceed despite a confirmed duplicate or mismatch (centre)
+    Resolve(review::Decide),
     /// Turn the checks on, and compare the matcher's gallery with the registry (centre)
     Require(Filing),
     /// Turn the checks off, so that cards are issued without them (centre)
@@ -42,6 +44,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Review(it) => review::show(global, &it).await,
         Command::Clear(it) => review::decide(global, &it, CardStep::Clear).await,
         Command::Confirm(it) => review::decide(global, &it, CardStep::Confirm).await,
+        Command::Resolve(it) => review::decide(global, &it, CardStep::Resolve).await,
         Command::Require(it) => configure(global, &it, setting(MatchingMode::Required)).await,
         Command::Suspend(it) => configure(global, &it, setting(MatchingMode::Suspended)).await,
         Command::Agency(it) => agency::run(global, it).await,

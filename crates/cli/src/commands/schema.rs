@@ -46,7 +46,7 @@ const ROWS: &[Row] = rows! {
      guardianship, residence end, household, stay end|amend|withdraw, absence end, \
      card apply|capture|check|return|withdraw|approve|reject|spoil|deliver|report-lost, \
      card hold|release|revoke|remove-import|holidays|configure|target|revoke-signer, \
-     biometric clear|confirm|require|suspend, pin allot|reestablish, officer, \
+     biometric clear|confirm|resolve|require|suspend, pin allot|reestablish, officer, \
      duplicate report|merge|dismiss|part, org add|update|suspend|resume, \
      org officer add|update|approve|suspend|resume, purpose add|update|suspend|resume, \
      correction request|uphold|decline, attachment withdraw, document bar|lift-bar, \

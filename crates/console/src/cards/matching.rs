@@ -51,7 +51,9 @@ pub(super) async fn status(page: Page) -> Reply {
 pub(super) fn tag(page: &Page, card: &v1::Card) -> Markup {
     let state = card.screening();
     html! {
-        @if state != Screening::Unspecified {
+        @if state == Screening::Review && card.stop_confirmed {
+            span.tag.bad { (page.t("biometrics.stopped")) }
+        } @else if state != Screening::Unspecified {
             span.tag.good[state == Screening::Passed].warn[state == Screening::Review] { (page.t(state.as_str_name())) }
         }
     }
@@ -62,11 +64,18 @@ pub(super) fn notice(page: &Page, card: &v1::Card) -> Markup {
     html! {
         @if card.screening() == Screening::Waiting {
             p.notice { (page.t("biometrics.file_waits")) " " a href="/console/cards/matcher" { (page.t("biometrics.matcher_status")) } }
-        } @else if card.screening() == Screening::Review {
+        }
+        @if card.stopped_by != 0 {
             .notice.warn {
-                p { (page.t("biometrics.file_in_review")) }
+                @if card.stop_confirmed {
+                    p { (page.tf("biometrics.stop_confirmed", &[&card.stopped_by])) }
+                } @else if card.stopped_by == card.card {
+                    p { (page.t("biometrics.file_in_review")) }
+                } @else {
+                    p { (page.tf("biometrics.stop_open", &[&card.stopped_by])) }
+                }
                 @for kind in card.retake() { p { strong { (page.t(kind.as_str_name())) "." } " " (page.t("biometrics.retake")) } }
-                @if page.actor().role == Role::Centre { a.button href={ (path(card.card)) "/review" } { (page.t("biometrics.open")) } }
+                @if page.actor().role == Role::Centre { a.button href={ (path(card.stopped_by)) "/review" } { (page.t("biometrics.open")) } }
             }
         }
     }

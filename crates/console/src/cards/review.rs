@@ -41,7 +41,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     let mut sides = vec![(&file, finding.round)];
     sides.extend(other.as_ref().map(|other| (other, finding.other_round)));
     // The version travels with the decision, so it covers only the findings listed here.
-    let version = card.unwrap_or_default().version;
+    let card = card.unwrap_or_default();
     let body = html! {
         (file.subtitle(&page))
         (table(&page, &findings, shown))
@@ -73,7 +73,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
         } @else {
             .card { (person::details(&page, &file.holder)) }
         }
-        (decisions(&page, &findings, id, version))
+        (decisions(&page, &findings, &card))
     };
     Ok(page.render(page.t("biometrics.review"), body))
 }
@@ -149,7 +149,8 @@ fn image(page: &Page, (File { card, .. }, round): (&File, u32), position: ImageP
     }
 }
 
-fn decisions(page: &Page, findings: &[BiometricFinding], id: u64, version: u32) -> Markup {
+fn decisions(page: &Page, findings: &[BiometricFinding], card: &v1::Card) -> Markup {
+    let (id, version) = (card.card, card.version);
     let open: Vec<_> = findings.iter().filter(|it| is_open(it)).collect();
     html! {
         @if open.iter().any(|it| it.officer == page.actor().principal.as_str()) {
@@ -164,6 +165,12 @@ fn decisions(page: &Page, findings: &[BiometricFinding], id: u64, version: u32) 
                         p { (page.t(effect)) }
                     }
                 }
+            }
+        } @else if card.stop_confirmed && card.stopped_by == id {
+            h2 { (page.t("biometrics.decision")) }
+            .card {
+                p { a.button.secondary href={ (path(id)) "/steps/resolve?version=" (version) } { (page.t("CARD_STEP_RESOLVE")) } }
+                p { (page.t("biometrics.resolve_effect")) }
             }
         }
     }

@@ -37,7 +37,7 @@ pub(super) fn offered(card: &v1::Card) -> &'static [Step] {
 fn is_centre_only(step: Step) -> bool {
     matches!(
         step,
-        Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm
+        Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm | Step::Resolve
     )
 }
 
@@ -76,8 +76,15 @@ fn advancing(card: &v1::Card) -> Option<Step> {
 
 /// The message key and path of the step by which this officer can advance a file.
 pub(super) fn next(page: &Page, card: &v1::Card) -> Option<(&'static str, String)> {
-    if card.screening() == Screening::Review && page.actor().role == Role::Centre {
-        return Some(("biometrics.open", format!("{}/review", path(card.card))));
+    // A confirmed finding needs an investigation, so it is not the next piece of routine work.
+    if card.screening() == Screening::Review
+        && !card.stop_confirmed
+        && page.actor().role == Role::Centre
+    {
+        return Some((
+            "biometrics.open",
+            format!("{}/review", path(card.stopped_by)),
+        ));
     }
     let step = advancing(card).filter(|it| may_take(page, card, *it))?;
     Some((step.as_str_name(), target(card, step)))
@@ -174,6 +181,7 @@ pub(super) async fn take(
                 | Step::Lease
                 | Step::Produce
                 | Step::RecordScreening
+                | Step::RecordLateHits
                 | Step::RecordHolderCheck
                 | Step::Import
                 | Step::RemoveImport
@@ -200,7 +208,7 @@ pub(super) async fn take(
         Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke => {
             Field::textarea("reason", "field.reason")
         }
-        Step::Clear | Step::Confirm => {
+        Step::Clear | Step::Confirm | Step::Resolve => {
             Field::textarea("reason", "field.reason").hint("biometrics.reason_hint")
         }
         _ => Field::text("reason", "cards.note").optional(),
@@ -209,6 +217,7 @@ pub(super) async fn take(
     let intro = html! {
         (file.subtitle(&page))
         @if step == Step::Clear { p.notice.narrow { (page.t("biometrics.clear_effect")) } }
+        @if step == Step::Resolve { p.notice.warn.narrow { (page.t("biometrics.resolve_effect")) } }
         @if step == Step::Confirm { p.notice.warn.narrow { (page.t("biometrics.confirm_effect")) } }
         @if matches!(step, Step::ReportLost | Step::Revoke) { p.notice.warn.narrow { (page.t("cards.final")) } }
         @if step == Step::Deliver { (preview::render(&page, &file)) }

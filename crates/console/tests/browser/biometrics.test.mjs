@@ -118,6 +118,22 @@ test("one person, one card", async (t) => {
     await shows(centre, /Rejected[^]*Findings confirmed\s+Trùng mười ngón/);
   });
 
+  await t.test("the confirmed duplicate stops the next file until it is resolved", async () => {
+    await write("registrar", `card apply ${alias} --document CC01-2`);
+    await office.goto("/console/cards/3");
+    await shows(office, /Stopped[^]*finding on card file 2 stops this person’s files/);
+    assert.doesNotMatch(await office.innerText("main"), /Lô Thị Ánh|another person/);
+    await inspectBoth(office, "file-stopped");
+    assert.equal((await office.goto("/console/cards/2/steps/resolve")).status(), 403);
+    await centre.goto("/console/cards/3");
+    await follow(centre, "Open the review");
+    await follow(centre, "Resolve the findings");
+    await save(centre, { reason: "Người khác mạo danh" });
+    await shows(centre, /Findings resolved\s+Người khác mạo danh/);
+    await office.goto("/console/cards/3");
+    assert.doesNotMatch(await office.innerText("main"), /Stopped/);
+  });
+
   const agency = (line) => run(`--as agency@central biometric ${line} --purpose police`);
 
   await t.test("the citizen and the auditor see a police search with its case", async () => {
@@ -155,7 +171,7 @@ test("one person, one card", async (t) => {
     process.kill(matcher.pid, "SIGKILL");
     await assert.rejects(agency(`verify ${pin} --fingers second --timeout 2`), { code: 5 });
     await write("registrar", `card capture ${await apply("Hà Thị Na", 1998)} --images stranger`);
-    await office.goto("/console/cards/3");
+    await office.goto("/console/cards/4");
     await shows(office, /Waiting for the matcher/);
     await follow(office, "Matcher status");
     await showsSoon(office, /matcher is unavailable[^]*waiting for the matcher\s+1/);

@@ -50,7 +50,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         step if step.is_management() => {
             (work.view.delivered_card(person.person)?, CardRule::NoCard)
         }
-        CardStep::Review(_) => {
+        CardStep::Review(_) | CardStep::RecordLateHits(_) => {
             let mut files = work.view.files_of(&person)?.into_iter();
             (
                 files.find(|file| Some(file.id) == command.card),
@@ -133,9 +133,12 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
             writer.store(Some(&before), card)
         } else {
             // The cause of a revocation decides the ground of the next application.
+            // A parting finds the files that a merge closed by their cause, too.
+            let is_annotation = work.has(Feature::FindingsFollowPerson)
+                && matches!(before.state, CardState::Revoked | CardState::Cancelled);
             let cause = before
                 .cause
-                .filter(|_| on_hold && before.state == CardState::Revoked);
+                .filter(|_| is_annotation || on_hold && before.state == CardState::Revoked);
             writer.update(&before, card, cause)
         };
     Ok(Ok(Change::without_version(
@@ -373,6 +376,7 @@ fn advance<V: View>(
         (CardStep::RecordScreening(result), _) => {
             biometrics::record_screening(work, person, card, result)?
         }
+        (CardStep::RecordLateHits(result), _) => biometrics::record_late_hits(work, card, result)?,
         (CardStep::RecordHolderCheck(result), Produced) => {
             biometrics::record_holder(work, card, result)?
         }

@@ -4,7 +4,7 @@ use super::work::Work;
 use crate::cards::{CardStep, CardView as _};
 use crate::directory::{Details, DirectoryView as _, EntryVersion, Officer};
 use crate::policy::Denial;
-use crate::{Command, CommandName, Principal, Rejection, Role, View, ViewFault};
+use crate::{Command, Principal, Rejection, Role, View, ViewFault};
 
 /// Refuses the actor as the second officer of a step that `first` took.
 pub(super) fn may_follow<V: View>(
@@ -29,10 +29,7 @@ pub(super) fn may_pass_card<V: View>(
     let Command::Card(command) = &work.envelope.command else {
         return Ok(Ok(()));
     };
-    let is_review = matches!(
-        command.step.name(),
-        CommandName::ClearFindings | CommandName::ConfirmFindings
-    );
+    let is_review = command.step.name().is_review();
     let file = match command.card {
         _ if !is_review && command.step != CardStep::Approve => None,
         Some(id) => work.view.card(id)?,
@@ -42,8 +39,12 @@ pub(super) fn may_pass_card<V: View>(
         },
     };
     for file in file.iter() {
-        let checks = file.checks.open().filter(|_| is_review);
-        for first in checks.flat_map(|it| &it.officer).chain(&file.captured_by) {
+        let checks = match command.step {
+            CardStep::Review(decision) => file.checks.covered_by(decision),
+            _ => Vec::new(),
+        };
+        let officers = checks.into_iter().flat_map(|it| &it.officer);
+        for first in officers.chain(&file.captured_by) {
             if let Err(rejection) = may_follow(work, first)? {
                 return Ok(Err(rejection));
             }

@@ -9,7 +9,7 @@ coded! {
     FindingKind {
         /// The fingers match a capture of another person.
         Duplicate = 1 "DUPLICATE",
-        /// The fingers differ from those of the person's last card.
+        /// The fingers differ from those of the person's last card or of another capture.
         Mismatch = 2 "MISMATCH",
         /// Too few usable fingers to rule out a duplicate.
         FewFingers = 3 "FEW_FINGERS",
@@ -48,6 +48,12 @@ impl FindingKind {
         matches!(self, Self::FewFingers | Self::Portrait)
     }
 
+    /// Whether the finding puts the applicant's identity in doubt, and so outlasts its file.
+    #[must_use]
+    pub const fn is_of_identity(self) -> bool {
+        matches!(self, Self::Duplicate | Self::Mismatch)
+    }
+
     /// Whether the finding is about the person collecting the card.
     #[must_use]
     pub const fn is_of_holder(self) -> bool {
@@ -62,6 +68,8 @@ coded! {
         Cleared = 1 "CLEARED",
         /// The finding stands.
         Confirmed = 2 "CONFIRMED",
+        /// The finding was confirmed, and no longer stops the person's files.
+        Resolved = 3 "RESOLVED",
     }
 }
 
@@ -82,6 +90,12 @@ pub struct BiometricFinding {
     pub decision: Option<ReviewDecision>,
 }
 
+impl BiometricFinding {
+    pub(crate) fn is_unresolved(&self) -> bool {
+        self.kind.is_of_identity() && self.decision == Some(ReviewDecision::Confirmed)
+    }
+}
+
 impl From<FindingKind> for BiometricFinding {
     fn from(kind: FindingKind) -> Self {
         Self {
@@ -98,7 +112,7 @@ impl From<FindingKind> for BiometricFinding {
 /// The matcher's result for one capture.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MatchResult {
-    /// The capture, which must still be the file's latest.
+    /// The capture. Except for a late hit, it must still be the file's latest.
     pub round: u32,
     /// Empty if the check passed.
     pub findings: Vec<BiometricFinding>,
@@ -125,6 +139,19 @@ impl Checks {
         self.findings.iter().filter(|it| it.decision.is_none())
     }
 
+    /// The confirmed duplicates and mismatches that no officer has resolved.
+    pub fn unresolved(&self) -> impl Iterator<Item = &BiometricFinding> {
+        self.findings.iter().filter(|it| it.is_unresolved())
+    }
+
+    /// The findings that a decision would apply to.
+    pub(crate) fn covered_by(&self, decision: ReviewDecision) -> Vec<&BiometricFinding> {
+        match decision {
+            ReviewDecision::Cleared | ReviewDecision::Confirmed => self.open().collect(),
+            ReviewDecision::Resolved => self.unresolved().collect(),
+        }
+    }
+
     pub(crate) fn drop_quality_findings(&mut self) {
         self.findings
             .retain(|it| it.decision.is_some() || !it.kind.is_quality());
@@ -132,6 +159,15 @@ impl Checks {
 }
 
 impl Card {
+    /// Names the file's latest capture.
+    #[must_use]
+    pub fn latest_capture(&self) -> CaptureRef {
+        CaptureRef {
+            card: self.id,
+            round: self.round(),
+        }
+    }
+
     /// Whether the file has a capture that the matcher has yet to check.
     #[must_use]
     pub fn awaits_screening(&self) -> bool {

@@ -69,10 +69,12 @@ pub enum CardStep {
     Release,
     /// Revokes a card.
     Revoke,
-    /// Decides a file's open findings.
+    /// Decides a file's open findings, or resolves its confirmed ones.
     Review(ReviewDecision),
     /// Records the matcher's check of a capture.
     RecordScreening(MatchResult),
+    /// Records hits on a capture that the matcher had missed. The file may be in any state.
+    RecordLateHits(MatchResult),
     /// Records the check of the person collecting the card.
     RecordHolderCheck(MatchResult),
     /// Records a card that was issued before the registry.
@@ -106,7 +108,8 @@ impl CardStep {
             Self::Revoke => CommandName::RevokeCard,
             Self::Review(ReviewDecision::Cleared) => CommandName::ClearFindings,
             Self::Review(ReviewDecision::Confirmed) => CommandName::ConfirmFindings,
-            Self::RecordScreening(_) => CommandName::RecordScreening,
+            Self::Review(ReviewDecision::Resolved) => CommandName::ResolveFindings,
+            Self::RecordScreening(_) | Self::RecordLateHits(_) => CommandName::RecordScreening,
             Self::RecordHolderCheck(_) => CommandName::RecordHolderCheck,
             Self::Import(_) => CommandName::ImportCard,
             Self::RemoveImport(_) => CommandName::RemoveImportedCard,
@@ -118,6 +121,7 @@ impl CardStep {
         let level = self.name().metadata().level;
         let is_newer = match self {
             Self::LeaseFor(..) => return Feature::CardSigners.level(),
+            Self::RecordLateHits(_) => return Feature::LateHits.level(),
             Self::Capture(capture) => !capture.has_portrait(),
             Self::RecordScreening(result) | Self::RecordHolderCheck(result) => result
                 .findings
@@ -253,4 +257,6 @@ rules! {
     NoAddress = 41 "the person has no permanent, temporary or current residence to print; register one first",
     SignerRevoked = 42 "the signer is revoked; produce with another signer",
     SignatureRevoked = 43 "the card's signer is revoked; spoil the card and produce it again",
+    FindingUnresolved = 44 "a confirmed biometric finding stops this person's files until the centre resolves it",
+    NothingToResolve = 45 "the file has no confirmed duplicate or mismatch to resolve",
 }

@@ -7,6 +7,7 @@ mod checks;
 mod command;
 mod enrolment;
 mod existing;
+mod identity;
 mod law;
 pub(crate) mod retention;
 pub(crate) mod signer;
@@ -26,6 +27,7 @@ pub use enrolment::{
     Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId,
 };
 pub use existing::{ExistingCard, StatedExpiry};
+pub use identity::{BiometricStop, earlier_captures};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
 pub use state::{CardKey, CardValue, CardView, Queue};

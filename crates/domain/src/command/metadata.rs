@@ -284,6 +284,8 @@ commands! {
     ImportCard = 89: Cards, Centre, RELEASE_0_3, CARDS, ANY, By(RemoveImportedCard);
     /// Removes a mistakenly imported card.
     RemoveImportedCard = 90: Cards, Centre, RELEASE_0_3, CARDS, ANY, By(ImportCard);
+    /// Lets a person's files proceed despite a confirmed duplicate or mismatch.
+    ResolveFindings = 91: Cards, Centre, RELEASE_0_5, CARDS, ANY, By(RejectCard);
     /// Asks the wards of some persons to let them move into the actor's area.
     RequestMove = 100: Residence, Offices, RELEASE_0_3, RESIDENCE, DECLARATION,
         Revert(EndResidence);
@@ -327,6 +329,15 @@ impl CommandName {
         matches!(
             self,
             Self::RecordScreening | Self::RecordHolderCheck | Self::RecordEnrolment
+        )
+    }
+
+    /// Whether the command is an officer's decision on biometric findings.
+    #[must_use]
+    pub const fn is_review(self) -> bool {
+        matches!(
+            self,
+            Self::ClearFindings | Self::ConfirmFindings | Self::ResolveFindings
         )
     }
 

@@ -156,6 +156,11 @@ features! {
     RelativeNationality: RELEASE_0_5, Migration;
     /// The state counts the records that each kind of repair has changed.
     RepairCounts: RELEASE_0_5, Enabled;
+    /// A confirmed duplicate or mismatch stops all of a person's card files, also in production.
+    /// A merge or parting has their open files screened again.
+    FindingsFollowPerson: RELEASE_0_5, Enabled;
+    /// A capture that the matcher had missed opens findings on files that were already screened.
+    LateHits: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -51,6 +51,7 @@ const NOT_EVENTS: &[CommandName] = {
         RecordEnrolment,
         ClearFindings,
         ConfirmFindings,
+        ResolveFindings,
         RequireMatching,
         SuspendMatching,
         ApproveSearch,

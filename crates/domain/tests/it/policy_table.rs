@@ -162,7 +162,7 @@ fn every_command_is_allowed_for_its_roles_only() {
             MergeRecords | DismissDuplicate | PartRecords => (couple, centre_only),
             ApplyForCard | CaptureCard | CheckCard | ReturnCard | WithdrawCard | SpoilCard | DeliverCard
             | ReportCardLost | HoldCard | ReleaseCard | RecordHolderCheck => (card, offices),
-            RecordScreening | ClearFindings | ConfirmFindings => (card, centre_only),
+            RecordScreening | ClearFindings | ConfirmFindings | ResolveFindings => (card, centre_only),
             RecordEnrolment | RequireMatching | SuspendMatching => (Resource::Units, centre_only),
             ApproveCard | RejectCard | LeaseCard | ProduceCard | RevokeCard => (card, centre_only),
             AttachScan => (card, offices),

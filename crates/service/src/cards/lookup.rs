@@ -4,8 +4,8 @@ use banyan_card::internal::{has_garbled_letters, may_have_lost_letters};
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
 use banyan_domain::internal::Fault;
 use banyan_domain::{
-    BirthDate, CalendarDate, Cmnd, CommandName, Ethnicity, PersonData, PersonId, Pin,
-    RelatedPerson, Religion, Role, VersionNumber, View as _, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, Ethnicity, PersonData, PersonId, Pin, RelatedPerson, Religion,
+    Role, VersionNumber, View as _, ViewFault, fold,
 };
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
@@ -122,10 +122,7 @@ fn history(
     let event = |version| {
         let mut event = view.card_event(card.id, version)?;
         // A reviewer's reason may name the other person.
-        let is_review = matches!(
-            event.provenance.command,
-            CommandName::ClearFindings | CommandName::ConfirmFindings
-        );
+        let is_review = event.provenance.command.is_review();
         event
             .provenance
             .reason

@@ -1,12 +1,15 @@
 //! Decides which card files a caller may see, and how they appear today.
 
-use banyan_domain::cards::{Card, CardState, CardValidity, CardView as _, MatchingMode};
+use banyan_domain::cards::{
+    BiometricStop, Card, CardState, CardValidity, CardView as _, MatchingMode,
+};
 use banyan_domain::internal::has_revoked_signer;
 use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
 
+use crate::biometrics::gallery::kept_record;
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};
@@ -83,8 +86,22 @@ impl Viewer {
             _ => view.is_on_hold(card),
         })?;
         let signer_revoked = self.reading.read(|view| has_revoked_signer(view, card))?;
+        let can_be_stopped = card.state.is_open()
+            || card.awaits_review()
+            || card.checks.unresolved().next().is_some();
+        let stop = match can_be_stopped {
+            true => self
+                .reading
+                .read(|view| BiometricStop::of(view, &kept_record(view, card.person)?))?,
+            false => None,
+        };
         Ok(v1::Card {
-            screening: screening(card, required).into(),
+            screening: screening(card, required, stop).into(),
+            stopped_by: match stop {
+                Some(_) if card.awaits_review() => card.id.get(),
+                _ => stop.map_or(0, |it| it.file().get()),
+            },
+            stop_confirmed: matches!(stop, Some(BiometricStop::Confirmed(_))),
             retake: retake.map(|it| it.code()).collect(),
             needs_holder_check: required && card.awaits_holder(self.now),
             on_hold,
@@ -96,11 +113,13 @@ impl Viewer {
     }
 }
 
-fn screening(card: &Card, required: bool) -> v1::Screening {
+fn screening(card: &Card, required: bool, stop: Option<BiometricStop>) -> v1::Screening {
     if card.awaits_review() {
         v1::Screening::Review
     } else if required && card.awaits_screening() {
         v1::Screening::Waiting
+    } else if stop.is_some() && (card.state.is_open() || card.state.was_delivered()) {
+        v1::Screening::Review
     } else if card.checks.screened && (card.state.is_open() || card.state.was_delivered()) {
         v1::Screening::Passed
     } else {

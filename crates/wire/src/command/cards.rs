@@ -69,6 +69,8 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
         Step::Revoke => Some(CardStep::Revoke),
         Step::Clear => Some(CardStep::Review(ReviewDecision::Cleared)),
         Step::Confirm => Some(CardStep::Review(ReviewDecision::Confirmed)),
+        Step::Resolve => Some(CardStep::Review(ReviewDecision::Resolved)),
+        Step::RecordLateHits => result.map(CardStep::RecordLateHits),
         Step::RecordScreening => result.map(CardStep::RecordScreening),
         Step::RecordHolderCheck => result.map(CardStep::RecordHolderCheck),
         Step::Import => existing.map(|it| CardStep::Import(Box::new(it))),
@@ -178,8 +180,11 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
         step,
         Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke | Step::RemoveImport
     );
-    let review = matches!(step, Step::Clear | Step::Confirm);
-    let record = matches!(step, Step::RecordScreening | Step::RecordHolderCheck);
+    let review = matches!(step, Step::Clear | Step::Confirm | Step::Resolve);
+    let record = matches!(
+        step,
+        Step::RecordScreening | Step::RecordLateHits | Step::RecordHolderCheck
+    );
     let lease = step == Step::Lease;
     for (field, present, allowed, required) in [
         (
@@ -283,6 +288,11 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
         CardStep::Revoke => Step::Revoke,
         CardStep::Review(ReviewDecision::Cleared) => Step::Clear,
         CardStep::Review(ReviewDecision::Confirmed) => Step::Confirm,
+        CardStep::Review(ReviewDecision::Resolved) => Step::Resolve,
+        CardStep::RecordLateHits(result) => {
+            message.result = Some(result_to_wire(result));
+            Step::RecordLateHits
+        }
         CardStep::RecordScreening(result) => {
             message.result = Some(result_to_wire(result));
             Step::RecordScreening

@@ -63,6 +63,12 @@ pub struct Card {
     /// Present if that signer is revoked, so that the card is not valid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signer_revoked: Option<bool>,
+    /// The file of the same person, possibly this one, whose biometric findings stop all of theirs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped_by: Option<u64>,
+    /// Present if those findings are confirmed, so that they need `biometric resolve`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop_confirmed: Option<bool>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     history: Vec<Event>,
 }
@@ -154,6 +160,8 @@ impl Card {
             imported: given(card.imported),
             signer: given(card.signer.clone()),
             signer_revoked: given(card.signer_revoked),
+            stopped_by: given(card.stopped_by),
+            stop_confirmed: given(card.stop_confirmed),
             still_held: given(card.on_hold && card.state() != v1::CardState::Held),
             history: history.collect(),
         }

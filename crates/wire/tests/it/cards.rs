@@ -80,7 +80,7 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
         images: (1..=10).chain([13, 14, 15, 100]).map(image).collect(),
         features: "sẹo".into(),
     };
-    for step in 0..=22 {
+    for step in 0..=24 {
         let mut accepted = 0;
         for fields in 0..1024_u16 {
             let has = |bit: u8| u8::from(fields >> bit & 1 == 1);
@@ -122,7 +122,7 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
                 accepted += 1;
             }
         }
-        assert_eq!(accepted > 0, (1..=21).contains(&step), "step {step}");
+        assert_eq!(accepted > 0, (1..=23).contains(&step), "step {step}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! `banyan biometric review`, `clear` and `confirm`.
+//! `banyan biometric review`, `clear`, `confirm` and `resolve`.
 
 use banyan_issuance::requests;
 use banyan_wire::json::biometrics::{Review, ReviewPage};
@@ -134,8 +134,13 @@ fn describe(Review { card, findings }: &Review) -> String {
         }
         rows.add_row(row);
     }
+    let advice = if card.stop_confirmed.is_some() && card.stopped_by == Some(card.card) {
+        "This file stops the person's others. Correct the records, or use `biometric resolve`.\n"
+    } else {
+        ""
+    };
     format!(
-        "Card file {}, version {}, {}\n{}\n",
+        "Card file {}, version {}, {}\n{}\n{advice}",
         card.card,
         card.version,
         card.state,

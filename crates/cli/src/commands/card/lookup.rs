@@ -181,13 +181,16 @@ pub(super) async fn get(global: &Global, arguments: &Get) -> Result<Exit, Failur
 
 /// The state with its warnings, such as `captured, overdue`.
 pub(super) fn flagged_state(card: &cards::Card) -> String {
+    let is_in_queue =
+        card.stop_confirmed.is_none() && card.stopped_by.is_none_or(|it| it == card.card);
+    let review = if is_in_queue { "in review" } else { "stopped" };
     let flags = [
         (true, &*card.state),
         (
             card.screening.as_deref() == Some("waiting"),
             "waiting for matcher",
         ),
-        (card.screening.as_deref() == Some("review"), "in review"),
+        (card.screening.as_deref() == Some("review"), review),
         (card.overdue, "overdue"),
         (card.expired, "expired"),
         (card.outdated, "outdated"),
@@ -200,6 +203,18 @@ pub(super) fn flagged_state(card: &cards::Card) -> String {
         .filter_map(|(set, word)| set.then_some(word))
         .collect();
     words.join(", ")
+}
+
+/// Says what stops a file, unless it is in review itself.
+fn stop(card: &v1::Card) -> Option<String> {
+    let file = given(card.stopped_by)?;
+    if card.stop_confirmed {
+        return Some(format!(
+            "a confirmed finding on card file {file}; the centre must resolve it"
+        ));
+    }
+    (file != card.card)
+        .then(|| format!("an open finding on card file {file}; the centre must review it"))
 }
 
 fn describe(file: &v1::Card) -> String {
@@ -228,6 +243,7 @@ fn describe(file: &v1::Card) -> String {
         ("captured by", card.captured_by),
         ("missing prints", given(missing.join(", "))),
         ("biometric check", card.screening),
+        ("stopped by", stop(file)),
         ("capture again for", given(card.retake.join(", "))),
         (
             "delivery",

@@ -1,11 +1,11 @@
-//! Records the matcher's results and officers' reviews, and gates approval and delivery on them.
+//! Records the matcher's results and officers' reviews, and gates the issue of cards on them.
 
 use super::require;
 use super::writer::Writer;
 use crate::apply::work::Work;
 use crate::cards::{
-    Backlog, BiometricFinding, CaptureRef, Card, CardKey, CardRule, CardSettings, CardState,
-    CardStep, CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
+    BiometricFinding, BiometricStop, Card, CardKey, CardRule, CardSettings, CardState, CardStep,
+    CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
     MatchingField, MatchingMode, MissingReason, ReviewDecision, SubjectId, is_small_child,
 };
 use crate::internal::Feature;
@@ -27,6 +27,8 @@ pub(super) fn gate<V: View>(
 ) -> Result<Option<CardRule>, ViewFault> {
     match step {
         CardStep::Approve | CardStep::Deliver => {}
+        CardStep::Lease(_) | CardStep::LeaseFor(..) | CardStep::Produce(_)
+            if work.has(Feature::FindingsFollowPerson) => {}
         CardStep::Capture(_) | CardStep::RecordHolderCheck(_)
             if card.checks.findings.len() >= FINDINGS_MAX =>
         {
@@ -34,18 +36,17 @@ pub(super) fn gate<V: View>(
         }
         _ => return Ok(None),
     }
+    match BiometricStop::of(work.view, person)? {
+        Some(BiometricStop::Review(_)) => return Ok(Some(CardRule::ReviewOpen)),
+        Some(BiometricStop::Confirmed(_)) => return Ok(Some(CardRule::FindingUnresolved)),
+        None if !matches!(step, CardStep::Approve | CardStep::Deliver) => return Ok(None),
+        None => {}
+    }
     let required = work.view.matching_mode()? == Some(MatchingMode::Required);
-    // Earlier files count, or withdrawing and applying again would leave a hit behind.
-    let in_review = work
-        .view
-        .card_number(&CardKey::PendingCount(Backlog::Review))?
-        > 0
-        && work.view.files_of(person)?.iter().any(Card::awaits_review);
     let needs_images = *step == CardStep::Approve
         && work.has(Feature::ApprovalNeedsImages)
         && !is_small_child(person.data.birth_date, work.today());
     let rules = [
-        (CardRule::ReviewOpen, in_review),
         (
             CardRule::MatcherPending,
             required && card.awaits_screening(),
@@ -89,10 +90,7 @@ pub(super) fn enrol<V: View>(
     let mut id = [0; 16];
     hasher.finalize_xof().fill(&mut id);
     let subject = SubjectId(u128::from_be_bytes(id));
-    let capture = CaptureRef {
-        card: card.id,
-        round: card.round(),
-    };
+    let capture = card.latest_capture();
     writer.put(
         CardKey::Enrolment(number),
         CardValue::Enrolment(Enrolment { subject, capture }),
@@ -128,8 +126,20 @@ pub(super) fn record_screening<V: View>(
         {
             card.checks.exempt = true;
         } else {
-            add(card, finding, card.captured_by.clone());
+            add_once(work, card, result.round, finding);
         }
+    }
+    Ok(card.state)
+}
+
+pub(super) fn record_late_hits<V: View>(
+    work: &Work<'_, V>,
+    card: &mut Card,
+    result: &MatchResult,
+) -> Result<CardState, CardRule> {
+    require((1..=card.round()).contains(&result.round), CardRule::Round)?;
+    for finding in &result.findings {
+        add_once(work, card, result.round, finding);
     }
     Ok(card.state)
 }
@@ -145,15 +155,26 @@ pub(super) fn record_holder<V>(
         .is_empty()
         .then(|| later(work, HOLDER_MATCH_MS));
     for finding in &result.findings {
-        add(card, finding, Some(work.envelope.actor.principal.clone()));
+        let officer = work.envelope.actor.principal.clone();
+        add(card, result.round, finding, Some(officer));
     }
     Ok(card.state)
 }
 
+/// Opens a finding about a capture, unless an earlier check of that capture has reported it.
+fn add_once<V: View>(work: &Work<'_, V>, card: &mut Card, round: u32, finding: &BiometricFinding) {
+    let is_same = |it: &BiometricFinding| {
+        (it.kind, it.other, it.round) == (finding.kind, finding.other, round)
+    };
+    if !(work.has(Feature::FindingsFollowPerson) && card.checks.findings.iter().any(is_same)) {
+        add(card, round, finding, card.captured_by.clone());
+    }
+}
+
 /// Opens a finding, unless the same one is open.
-fn add(card: &mut Card, finding: &BiometricFinding, officer: Option<Principal>) {
+fn add(card: &mut Card, round: u32, finding: &BiometricFinding, officer: Option<Principal>) {
     let finding = BiometricFinding {
-        round: card.round(),
+        round,
         officer,
         decision: None,
         ..*finding
@@ -172,11 +193,23 @@ pub(super) fn review<V>(
     card: &mut Card,
     decision: ReviewDecision,
 ) -> Result<CardState, CardRule> {
-    require(card.awaits_review(), CardRule::NoFindings)?;
+    let (covered, resolves) = (
+        card.checks.covered_by(decision),
+        decision == ReviewDecision::Resolved,
+    );
+    require(!covered.is_empty() || resolves, CardRule::NoFindings)?;
+    require(!covered.is_empty(), CardRule::NothingToResolve)?;
     let reviewer = Some(&work.envelope.actor.principal);
     let is_own = card.captured_by.as_ref() == reviewer
-        || card.checks.open().any(|it| it.officer.as_ref() == reviewer);
+        || covered.iter().any(|it| it.officer.as_ref() == reviewer);
     require(!is_own, CardRule::OwnFinding)?;
+    if resolves {
+        let findings = card.checks.findings.iter_mut();
+        for finding in findings.filter(|it| it.is_unresolved()) {
+            finding.decision = Some(decision);
+        }
+        return Ok(card.state);
+    }
     let cleared = decision == ReviewDecision::Cleared;
     if card.checks.open().any(|it| it.kind.is_of_holder()) {
         card.checks.holder_until = cleared.then(|| later(work, HOLDER_CLEARANCE_MS));

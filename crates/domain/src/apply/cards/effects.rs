@@ -42,6 +42,9 @@ pub(super) fn follow_records<V: View>(
                 let day = it.issued().unwrap_or(work.today());
                 card_residence(&before.data, day) != card_residence(&after.data, day)
             });
+        // Screening depends on which captures are the person's own.
+        let rescreens = work.has(Feature::FindingsFollowPerson)
+            && !before.all_records().eq(after.all_records());
         if let Some(kept) = before
             .merged_into()
             .filter(|_| work.has(Feature::MergeKeepsData) && !after.is_closed())
@@ -50,7 +53,12 @@ pub(super) fn follow_records<V: View>(
         } else if let Some(cause) =
             cause(&before, after).or(has_moved.then_some(CardCause::DataChanged))
         {
-            follow(work, &mut writer, latest, after, cause, is_current)?;
+            follow_application(&mut writer, latest, after, cause, rescreens);
+            follow_card(work, &mut writer, after, cause, is_current)?;
+        } else if let Some(latest) = latest.filter(|it| rescreens && it.state.is_open()) {
+            let mut card = latest.clone();
+            card.checks.screened = false;
+            writer.store(Some(&latest), card);
         }
     }
     writer.finish()
@@ -91,22 +99,34 @@ fn has_lapsed<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool, ViewFaul
         || has_revoked_signer(work.view, card)?)
 }
 
-fn follow<V: View>(
-    work: &Work<'_, V>,
+/// A void stores no cause: the file's history names the command that voided the record.
+fn stored_cause(cause: CardCause, after: &PersonVersion) -> Option<CardCause> {
+    Some(cause).filter(|_| !after.is_voided())
+}
+
+fn follow_application<V: View>(
     writer: &mut Writer<'_, V>,
     latest: Option<Card>,
     after: &PersonVersion,
     cause: CardCause,
-    is_current: impl Fn(&Card) -> bool,
-) -> Result<(), ViewFault> {
-    // The file's history names the command that voided the record.
-    let stored = Some(cause).filter(|_| !after.is_voided());
+    rescreens: bool,
+) {
     if let Some(latest) = latest.filter(|card| card.state.is_open()) {
-        let card = application_after(&latest, after, cause);
+        let mut card = application_after(&latest, after, cause);
+        card.checks.screened &= !rescreens;
         if card != latest {
-            writer.update(&latest, card, stored);
+            writer.update(&latest, card, stored_cause(cause, after));
         }
     }
+}
+
+fn follow_card<V: View>(
+    work: &Work<'_, V>,
+    writer: &mut Writer<'_, V>,
+    after: &PersonVersion,
+    cause: CardCause,
+    is_current: impl Fn(&Card) -> bool,
+) -> Result<(), ViewFault> {
     let is_own = |card: &Card| after.all_records().any(|record| record == card.person);
     let delivered = work.view.delivered_card(after.person)?;
     let Some(last) = delivered.filter(is_own) else {
@@ -122,7 +142,7 @@ fn follow<V: View>(
     } else if is_current(&last) {
         let card = card_after(work, &last, after, cause)?;
         if card != last {
-            writer.update(&last, card, stored);
+            writer.update(&last, card, stored_cause(cause, after));
         }
     }
     Ok(())
@@ -235,14 +255,13 @@ fn give_back<V: View>(
         CardState::Cancelled => CardState::Received,
         _ => return Ok(()),
     };
-    writer.update(
-        card,
-        Card {
-            state,
-            ..card.clone()
-        },
-        None,
-    );
+    let mut restored = Card {
+        state,
+        ..card.clone()
+    };
+    // Captures that were made during the merge are now another person's.
+    restored.checks.screened &= !(state.is_open() && work.has(Feature::FindingsFollowPerson));
+    writer.update(card, restored, None);
     Ok(())
 }
 

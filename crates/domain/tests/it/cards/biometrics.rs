@@ -1,5 +1,7 @@
 //! The biometric gate on approval and delivery, and the review of findings.
 
+mod identity;
+
 use CardStep::{Approve, Check, Deliver, RecordHolderCheck, RecordScreening, Return, Withdraw};
 use FindingKind::{Duplicate as Hit, FewFingers, HolderMismatch, HolderUnverified, Portrait};
 use ReviewDecision::{Cleared, Confirmed};

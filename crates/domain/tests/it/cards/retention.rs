@@ -6,7 +6,7 @@ use super::*;
 
 const DAY_MS: i64 = 86_400_000;
 
-fn keep_for(registry: &mut Registry, days: u32) -> Result<Accepted, Rejection> {
+pub(super) fn keep_for(registry: &mut Registry, days: u32) -> Result<Accepted, Rejection> {
     let settings = CardSettings {
         image_retention_days: Some(days),
         ..Default::default()
