@@ -107,15 +107,24 @@ struct Run {
 pub(crate) async fn run(arguments: &Cards) -> Result<()> {
     let (out, data) = folder::of_run(&arguments.out, false)?;
     let machine = Machine::look(data.path())?;
-    // Only the real matcher can tell that applicants share their prints.
+    // The real matcher needs different prints for each applicant, and the stand-in one such print.
     let most = arguments.cards.iter().copied().max();
     let subjects = most
-        .filter(|_| arguments.matcher == Matcher::Real)
+        .filter(|_| arguments.matcher != Matcher::None)
         .unwrap_or(1)
         .max(1);
     let is_small = arguments.sample_images;
+    let shared = (arguments.matcher == Matcher::Vendor)
+        .then(|| Scans::of(1, is_small))
+        .flatten();
     let drawn = stream::iter(1..=subjects as u64)
-        .map(|it| tokio::task::spawn_blocking(move || Scans::of(it, is_small)))
+        .map(|subject| {
+            let shared = shared.clone();
+            tokio::task::spawn_blocking(move || match shared {
+                Some(scans) => scans.with_thumb_of(subject, is_small),
+                None => Scans::of(subject, is_small),
+            })
+        })
         .buffered(std::thread::available_parallelism()?.get());
     let scans: Vec<Scans> = Option::from_iter(drawn.try_collect::<Vec<_>>().await?)
         .context("cannot generate an image")?;

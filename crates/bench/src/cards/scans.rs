@@ -38,6 +38,20 @@ impl Scans {
             live: Option::from_iter(INDEX_FINGERS.map(|it| scan(subject, it, 2)))?,
         })
     }
+
+    /// These scans with another subject's right thumb, which is cheaper than a whole new set.
+    pub(super) fn with_thumb_of(mut self, subject: u64, is_small: bool) -> Option<Self> {
+        let position = ImagePosition::RightThumb;
+        let thumb = self
+            .capture
+            .iter_mut()
+            .find(|it| it.position() == position)?;
+        thumb.content = match is_small {
+            true => synthetic::fingerprint(subject, position as u8, 1).into(),
+            false => scan(subject, position as u8, 1)?.content,
+        };
+        Some(self)
+    }
 }
 
 /// A grainy print in the middle of the scanner's glass.

@@ -1,6 +1,8 @@
 //! A stand-in for a vendor's ABIS. It offers only OSIA, delays every response, and passes everyone.
+//! A search finds the capture whose first image is that of the probe.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,12 +11,15 @@ use std::time::Duration;
 use axum::http::{Method, StatusCode, Uri};
 use bytes::Bytes;
 use serde::Deserialize;
+use serde_json::{Value, json};
 use tokio::net::TcpSocket;
 use tokio::task::JoinSet;
 
 #[derive(Default)]
 pub(super) struct Vendor {
     enrolled: Mutex<BTreeSet<String>>,
+    /// The id of each capture, by the hash of its first image.
+    index: Mutex<BTreeMap<u64, String>>,
     pub(super) calls: AtomicU64,
 }
 
@@ -28,6 +33,25 @@ struct Pair {
 #[serde(rename_all = "camelCase")]
 struct Image {
     biometric_sub_type: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Capture<'a> {
+    #[serde(borrow)]
+    biometric_data: Vec<Content<'a>>,
+}
+
+#[derive(Deserialize)]
+struct Content<'a> {
+    image: &'a str,
+}
+
+fn first_image_hash(body: &[u8]) -> Option<u64> {
+    let capture: Capture<'_> = serde_json::from_slice(body).ok()?;
+    let mut hasher = DefaultHasher::new();
+    capture.biometric_data.first()?.image.hash(&mut hasher);
+    Some(hasher.finish())
 }
 
 impl Vendor {
@@ -55,14 +79,23 @@ impl Vendor {
         Ok(server)
     }
 
-    fn answer(&self, method: &Method, path: &str, body: &[u8]) -> Option<&'static str> {
+    fn answer(&self, method: &Method, path: &str, body: &[u8]) -> Option<String> {
         const MATCH: &str = r#"{"decision":true}"#;
         self.calls.fetch_add(1, Ordering::Relaxed);
         let enrolled = || self.enrolled.lock().unwrap_or_else(PoisonError::into_inner);
-        match Vec::from_iter(path.strip_prefix("/v1/")?.split('/'))[..] {
-            ["galleries"] | ["identify", _] => Some("[]"),
+        let index = || self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let answer = match Vec::from_iter(path.strip_prefix("/v1/")?.split('/'))[..] {
+            ["galleries"] => Some("[]"),
+            ["identify", _] => {
+                let hash = first_image_hash(body)?;
+                let id = index().get(&hash).cloned();
+                let hit = id.map(|id| json!({"personId": id, "rank": 1, "score": 100}));
+                return Some(Value::from_iter(hit).to_string());
+            }
             ["persons", id, .., "templates"] => enrolled().contains(id).then_some("[]"),
             ["persons", id, ..] if method == Method::POST => {
+                let hash = first_image_hash(body)?;
+                index().insert(hash, id.to_owned());
                 enrolled().insert(id.to_owned());
                 Some(r#"{"personId":"","encounterId":""}"#)
             }
@@ -78,6 +111,7 @@ impl Vendor {
                 })
             }
             _ => None,
-        }
+        };
+        answer.map(str::to_owned)
     }
 }

@@ -2,6 +2,7 @@
 
 mod campaign;
 pub(crate) mod fixture;
+mod vendor;
 
 use std::fs;
 use std::path::PathBuf;
@@ -14,7 +15,7 @@ use banyan_issuance::requests::{command, step};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::CardGround::{Damaged, FirstIssue};
-use banyan_wire::v1::CardStep::{self, Approve, Clear, Confirm, Deliver};
+use banyan_wire::v1::CardStep::{self, Approve, Clear, Confirm, Deliver, Resolve, Withdraw};
 use banyan_wire::v1::FindingKind::{
     Duplicate, FewFingers, HolderMismatch, Inconclusive, Mismatch, Portrait, RepeatedFinger,
     SlapMismatch,
@@ -87,6 +88,8 @@ fn one_person_one_card([first, second, stranger]: [Vec<CardImage>; 3]) -> Bureau
     bureau.step(&holder, Confirm).unwrap();
     bureau.apply(&holder, Damaged, &second);
     assert_eq!(bureau.findings(&holder), []);
+    assert_refused(bureau.step(&holder, Approve), CardRule::FindingUnresolved);
+    bureau.decide(&holder, Resolve).unwrap();
     bureau.produce(&holder);
 
     assert_eq!(bureau.verify_holder(&holder, &stranger[..4]), Ok(false));
@@ -113,6 +116,36 @@ fn a_second_identity_stops_for_review_and_an_honest_renewal_passes() {
     // With no earlier prints to compare, a renewal is searched.
     bureau.apply(&child, Damaged, &scans(2, 2));
     assert_eq!(bureau.findings(&child)[0].0, Duplicate);
+}
+
+#[test]
+fn other_fingers_and_a_confirmed_duplicate_stop_the_persons_next_file() {
+    let mut bureau = Bureau::start();
+    bureau.add_matcher();
+    let [holder, alias] = [(); 2].map(|()| bureau.person(register));
+    bureau.apply(&holder, FirstIssue, &scans(1, 1));
+    assert_eq!(bureau.findings(&holder), []);
+    bureau.apply(&alias, FirstIssue, &scans(1, 2));
+    assert_eq!(bureau.findings(&alias), [(Duplicate, holder)]);
+    let first = bureau.step(&alias, Withdraw).unwrap().card;
+    bureau.decide(&alias, Confirm).unwrap();
+
+    bureau.apply(&alias, FirstIssue, &scans(2, 1));
+    assert_eq!(bureau.findings(&alias), [(Mismatch, alias.clone())]);
+    bureau.step(&alias, Clear).unwrap();
+    let file = bureau.file(&alias);
+    assert_eq!(
+        (file.screening(), file.stopped_by, file.stop_confirmed),
+        (v1::Screening::Review, first, true)
+    );
+    assert_refused(bureau.step(&alias, Approve), CardRule::FindingUnresolved);
+    bureau.decide(&alias, Resolve).unwrap();
+    assert_eq!(bureau.file(&alias).screening(), v1::Screening::Passed);
+
+    // The reviewer has accepted the new fingers.
+    bureau.step(&alias, Withdraw).unwrap();
+    bureau.apply(&alias, FirstIssue, &scans(2, 2));
+    bureau.produce(&alias);
 }
 
 #[test]
@@ -363,6 +396,7 @@ fn the_matchers_reports_are_refused_in_a_batch() {
     };
     let commands = [
         result(CardStep::RecordScreening),
+        result(CardStep::RecordLateHits),
         result(CardStep::RecordHolderCheck),
         progress,
     ];
@@ -385,5 +419,5 @@ fn the_matchers_reports_are_refused_in_a_batch() {
             v1::batch_answer::Answer::Error(detail) => detail.known_code(),
             v1::batch_answer::Answer::Outcome(_) => None,
         });
-    assert_eq!(Vec::from_iter(codes), [Some(Code::NotAuthorised); 3]);
+    assert_eq!(Vec::from_iter(codes), [Some(Code::NotAuthorised); 4]);
 }

@@ -2,8 +2,13 @@
 //!
 //! The law: a matcher that has the anchor has accepted every capture up to `enrolled`. A batch is
 //! enrolled concurrently, except for its anchor, which goes last and alone.
+//!
+//! Only the matcher's acknowledgement enrols a capture. After an error it may store the capture
+//! without searching it, so its presence proves nothing.
 
-use std::collections::BTreeSet;
+mod searchable;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -14,7 +19,9 @@ use banyan_domain::cards::{CardView as _, EnrolmentProgress};
 use futures::{FutureExt as _, StreamExt as _, stream};
 
 use super::gallery::{GALLERY, Gallery, Result, incomplete, require_on, unavailable};
+use super::screening::CANDIDATES_MAX;
 use super::{record, tasks};
+use searchable::Suspicion;
 
 /// Captures enrolled for each log entry that records progress, unless the concurrency is higher.
 const BATCH_MIN: usize = 32;
@@ -48,6 +55,28 @@ struct State {
     /// The gaps that were filled since the sweep began.
     gaps: BTreeSet<u64>,
     repairs: u64,
+    /// The captures that may have been sent without an acknowledgement; `None` until this leader
+    /// has read the progress.
+    unacknowledged: Option<BTreeSet<u64>>,
+    /// The captures that the audit must search for.
+    suspects: BTreeMap<u64, Suspicion>,
+    /// The matcher has listed the templates of a capture.
+    lists_templates: bool,
+}
+
+impl State {
+    /// Forgets what was known about the gallery, but not the work that is due.
+    fn reset(&mut self) {
+        *self = Self {
+            unacknowledged: self.unacknowledged.take(),
+            suspects: std::mem::take(&mut self.suspects),
+            ..Self::default()
+        };
+    }
+
+    fn unacknowledged(&mut self) -> &mut BTreeSet<u64> {
+        self.unacknowledged.get_or_insert_default()
+    }
 }
 
 impl Enroller {
@@ -55,6 +84,12 @@ impl Enroller {
     /// search may be running, because it could no longer tell that it saw an incomplete gallery.
     pub(super) async fn catch_up(&self, gallery: Gallery<'_>) -> Result<()> {
         let recorded = gallery.progress()?;
+        // The last leader may have begun the next batch.
+        let captures = gallery.service.read_local(|view| view.capture_count())?;
+        let next = recorded.enrolled + 1..=captures.min(recorded.enrolled + batch(gallery));
+        self.state()
+            .unacknowledged
+            .get_or_insert_with(|| next.collect());
         let has_many_gaps = self.state().gaps.len() > GAPS_MAX;
         let progress = if has_many_gaps {
             EnrolmentProgress::default()
@@ -72,7 +107,7 @@ impl Enroller {
             record::progress(gallery.service, recorded.enrolled, progress).await?;
         }
         if progress.enrolled == 0 {
-            *self.state() = State::default();
+            self.state().reset();
         }
         self.state().skipped.retain(|it| *it <= progress.enrolled);
         self.state().progress = progress;
@@ -135,7 +170,8 @@ impl Enroller {
         last: u64,
     ) -> Result<EnrolmentProgress> {
         let numbers = before.enrolled + 1..=last;
-        let mut missing = gallery.missing(gallery.kept(numbers.clone())?).await?;
+        let templates = gallery.templates(gallery.kept(numbers.clone())?).await?;
+        let mut missing = self.unenrolled(&templates);
         let newest = gallery.with_prints(missing.clone())?.pop();
         missing.retain(|it| Some(*it) != newest);
         self.enrol(gallery, missing).await?;
@@ -158,28 +194,51 @@ impl Enroller {
         })
     }
 
-    /// Sends captures concurrently, then retries those that did not arrive one at a time.
+    /// The captures that the matcher lacks or has not acknowledged.
+    fn unenrolled(&self, templates: &[(u64, Option<usize>)]) -> Vec<u64> {
+        let mut state = self.state();
+        let unenrolled = templates
+            .iter()
+            .filter(|(number, count)| count.is_none() || state.unacknowledged().contains(number));
+        unenrolled.map(|(number, _)| *number).collect()
+    }
+
+    /// Sends captures concurrently, then retries those that failed or did not arrive one at a time.
     async fn enrol(&self, gallery: Gallery<'_>, numbers: Vec<u64>) -> Result<()> {
         let concurrency = gallery.service.matcher.concurrency;
+        self.state().unacknowledged().extend(&numbers);
+        let send = |number: u64| async move {
+            if tasks::enrol(gallery, number).await.is_ok() {
+                self.state().unacknowledged().remove(&number);
+            }
+        };
         stream::iter(numbers.clone())
-            .for_each_concurrent(concurrency, |it| tasks::enrol(gallery, it).map(drop))
+            .for_each_concurrent(concurrency, send)
             .boxed()
             .await;
-        let failed = gallery.missing(numbers.clone()).await?;
+        let templates = gallery.templates(numbers.clone()).await?;
+        let failed = self.unenrolled(&templates);
         for number in numbers {
-            let (card, capture) = gallery.capture(number)?;
-            let has_prints = capture.finger_count() > 0;
+            let has_prints = gallery.capture(number)?.1.finger_count() > 0;
             if failed.contains(&number)
                 && let Err(cause) = Box::pin(retry(gallery, number, has_prints)).await?
                 && has_prints
             {
-                let (file, round) = (card.get(), capture.round);
-                tracing::warn!(file, round, cause, "cannot enrol a capture");
-                self.state().skipped.insert(number);
+                self.skip(gallery, number, &cause)?;
             } else {
-                self.state().skipped.remove(&number);
+                let mut state = self.state();
+                state.unacknowledged().remove(&number);
+                state.skipped.remove(&number);
             }
         }
+        Ok(())
+    }
+
+    fn skip(&self, gallery: Gallery<'_>, number: u64, cause: &str) -> Result<()> {
+        let (card, capture) = gallery.capture(number)?;
+        let (file, round) = (card.get(), capture.round);
+        tracing::warn!(file, round, cause, "cannot enrol a capture");
+        self.state().skipped.insert(number);
         Ok(())
     }
 
@@ -194,9 +253,12 @@ impl Enroller {
             .filter(|it| *it < enrolled)
             .unwrap_or(0);
         let last = enrolled.min(after + count);
-        self.fill_gaps(gallery, self.expected(gallery, after + 1..=last)?)
-            .await?;
-        // A matcher that refuses a deletion must not keep the audit from later gaps.
+        let expected = self.expected(gallery, after + 1..=last)?;
+        let templates = gallery.templates(expected).await?;
+        self.note_templates(&templates);
+        self.fill(gallery, self.unenrolled(&templates)).await?;
+        // A matcher that refuses a search or a deletion must not keep the audit from later gaps.
+        let searched = Box::pin(self.search_suspects(gallery)).await;
         let deleted = Box::pin(self.delete_expired(gallery, after + 1..=last, anchor)).await;
         let mut state = self.state();
         state.audited = Some(last);
@@ -206,7 +268,7 @@ impl Enroller {
         if state.sweep == 0 && state.gaps.len() <= GAPS_MAX {
             state.gaps.clear();
         }
-        deleted.map(|()| last == enrolled)
+        searched.and(deleted).map(|()| last == enrolled)
     }
 
     /// The anchor stays until a later capture replaces it, because it vouches for the others.
@@ -228,7 +290,11 @@ impl Enroller {
 
     /// Enrols those of the captures that the matcher has lost. They must have prints.
     pub(super) async fn fill_gaps(&self, gallery: Gallery<'_>, numbers: Vec<u64>) -> Result<()> {
-        let mut gaps = gallery.missing(numbers).await?;
+        let templates = gallery.templates(numbers).await?;
+        self.fill(gallery, self.unenrolled(&templates)).await
+    }
+
+    async fn fill(&self, gallery: Gallery<'_>, mut gaps: Vec<u64>) -> Result<()> {
         if gaps.is_empty() {
             return Ok(());
         }
@@ -241,6 +307,8 @@ impl Enroller {
                 "enrolled captures that the matcher had lost"
             );
             let mut state = self.state();
+            let missed = gaps.iter().map(|number| (*number, Suspicion::Missed));
+            state.suspects.extend(missed);
             state.gaps.extend(gaps);
             state.sweep = state.progress.enrolled;
             state.repairs += 1;
@@ -266,6 +334,10 @@ impl Enroller {
     /// Changes whenever a gap is filled. A search that ran meanwhile may have missed a capture.
     pub(super) fn repairs(&self) -> u64 {
         self.state().repairs
+    }
+
+    pub(super) fn is_skipped(&self, number: u64) -> bool {
+        self.state().skipped.contains(&number)
     }
 
     pub(super) fn is_sweeping(&self) -> bool {
@@ -306,7 +378,7 @@ async fn retry(
         attempts += 1;
         let is_refusal = matches!(error, Error::Refused(_));
         if has_prints || !is_refusal {
-            canary(gallery, &format!("banyan-canary-{id}")).await?;
+            canary(gallery, number, false).await?;
         }
         if is_refusal || attempts == ATTEMPTS {
             return Ok(Err(error.to_string()));
@@ -325,8 +397,10 @@ async fn enrol_and_read(
     gallery.client.usable_fingers(id, id).await.map(drop)
 }
 
-/// Enrols and deletes a generated print, to tell a bad capture from a matcher that takes none.
-async fn canary(gallery: Gallery<'_>, id: &str) -> Result<()> {
+/// Enrols and deletes a generated print, to tell a bad capture from a matcher that takes none or,
+/// with `searches`, finds none.
+async fn canary(gallery: Gallery<'_>, number: u64, searches: bool) -> Result<()> {
+    let id = &format!("banyan-canary-{}", gallery.id(number)?);
     let image = tokio::task::spawn_blocking(|| synthetic::fingerprint(0, 1, 1))
         .await
         .map_err(unavailable)?;
@@ -337,7 +411,19 @@ async fn canary(gallery: Gallery<'_>, id: &str) -> Result<()> {
     enrol_and_read(gallery, id, &samples)
         .await
         .map_err(unavailable)?;
-    gallery.client.delete(id, id).await.map_err(unavailable)
+    let mut found = Ok(true);
+    if searches {
+        let candidates = gallery
+            .client
+            .identify(GALLERY, &samples, CANDIDATES_MAX)
+            .await;
+        found = candidates.map(|all| all.iter().any(|it| it.person_id == *id));
+    }
+    gallery.client.delete(id, id).await.map_err(unavailable)?;
+    found
+        .map_err(unavailable)?
+        .then_some(())
+        .ok_or_else(|| unavailable("the matcher's search does not find what it has just enrolled"))
 }
 
 /// The capture after which a new leader's audit begins. One pass over a large gallery outlasts a

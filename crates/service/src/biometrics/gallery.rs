@@ -32,12 +32,30 @@ pub(super) struct Gallery<'a> {
 
 /// A capture that a search returned.
 pub(super) struct Hit {
+    pub(super) number: u64,
     pub(super) capture: CaptureRef,
     /// The record that stands for the applicant today.
     pub(super) person: PersonId,
     /// A card was delivered with this capture.
     pub(super) delivered: bool,
+    /// Its file waits for the matcher to check this capture.
+    pub(super) awaits_screening: bool,
     pub(super) score: f32,
+}
+
+/// The result of a search.
+pub(super) struct Search {
+    /// Best first.
+    pub(super) hits: Vec<Hit>,
+    /// The limit on candidates hid no hit.
+    pub(super) is_complete: bool,
+}
+
+impl Search {
+    /// Whether the matcher did not find a capture, although the list had room for it.
+    pub(super) fn misses(&self, number: u64) -> bool {
+        self.is_complete && self.hits.iter().all(|it| it.number != number)
+    }
 }
 
 impl<'a> Gallery<'a> {
@@ -78,28 +96,31 @@ impl<'a> Gallery<'a> {
 
     /// The single fingers and the portrait of a capture; `None` if one of them is lost.
     pub(super) async fn samples(self, number: u64) -> Result<Option<Vec<Sample>>> {
-        self.images(number, |it| !is_slap(it)).await
+        let (card, capture) = self.capture(number)?;
+        self.images(card, &capture, |it| !is_slap(it)).await
     }
 
     /// The flat images of a capture; `None` if one of them is lost.
     pub(super) async fn slaps(self, number: u64) -> Result<Option<Vec<Sample>>> {
-        self.images(number, is_slap).await
+        let (card, capture) = self.capture(number)?;
+        self.images(card, &capture, is_slap).await
     }
 
-    async fn images(
+    /// Some of the images of a capture; `None` if one of them is lost.
+    pub(super) async fn images(
         self,
-        number: u64,
+        card: CardId,
+        capture: &Capture,
         wanted: fn(ImagePosition) -> bool,
     ) -> Result<Option<Vec<Sample>>> {
-        let (card, capture) = self.capture(number)?;
         let mut samples = Vec::new();
-        for (position, hash) in capture.images {
+        for (&position, hash) in &capture.images {
             let kind = match position {
                 _ if !wanted(position) => continue,
                 ImagePosition::Portrait => Kind::Face,
                 print => Kind::Finger(print as u8),
             };
-            let name = object_name(card, capture.round, position, &hash);
+            let name = object_name(card, capture.round, position, hash);
             match own_store(self.service)?.get(&name).await {
                 Ok(image) => samples.push(Sample { kind, image }),
                 Err(banyan_objects::Error::NotFound | banyan_objects::Error::Corrupt { .. })
@@ -123,21 +144,21 @@ impl<'a> Gallery<'a> {
         }
     }
 
-    /// Returns those of the captures that the matcher lacks, in the given order.
-    pub(super) async fn missing(self, numbers: Vec<u64>) -> Result<Vec<u64>> {
-        let look_up = |number: u64| async move {
-            Result::Ok(
-                self.usable_fingers(number)
-                    .await?
-                    .is_none()
-                    .then_some(number),
-            )
-        };
+    /// Returns each capture with its [`Self::usable_fingers`], in the given order.
+    pub(super) async fn templates(self, numbers: Vec<u64>) -> Result<Vec<(u64, Option<usize>)>> {
+        let look_up =
+            |number: u64| async move { Result::Ok((number, self.usable_fingers(number).await?)) };
         let found = stream::iter(numbers)
             .map(look_up)
             .buffered(self.service.matcher.concurrency);
-        let missing: Vec<_> = found.boxed().try_collect().await?;
-        Ok(missing.into_iter().flatten().collect())
+        found.boxed().try_collect().await
+    }
+
+    /// Returns those of the captures that the matcher does not store, in the given order.
+    pub(super) async fn missing(self, numbers: Vec<u64>) -> Result<Vec<u64>> {
+        let templates = self.templates(numbers).await?.into_iter();
+        let missing = templates.filter(|(_, count)| count.is_none());
+        Ok(missing.map(|(number, _)| number).collect())
     }
 
     /// Whether a capture's retention period has ended.
@@ -201,12 +222,8 @@ impl<'a> Gallery<'a> {
         }
     }
 
-    /// Returns the hits, best first, and whether they are all; `None` if the probe is unusable.
-    pub(super) async fn search(
-        self,
-        probe: &[Sample],
-        max: usize,
-    ) -> Result<Option<(Vec<Hit>, bool)>> {
+    /// Returns `None` if the probe is unusable.
+    pub(super) async fn search(self, probe: &[Sample], max: usize) -> Result<Option<Search>> {
         let found = Box::pin(self.client.identify_across_positions(GALLERY, probe, max)).await;
         let Some(candidates) = unless_refused(found)? else {
             return Ok(None);
@@ -217,7 +234,8 @@ impl<'a> Gallery<'a> {
                 let score = candidate.fingers.or(candidate.face).unwrap_or_default();
                 hits.extend(resolve(view, &candidate.person_id, score)?);
             }
-            Ok(Some((hits, candidates.len() < max)))
+            let is_complete = candidates.len() < max;
+            Ok(Some(Search { hits, is_complete }))
         })
     }
 }
@@ -237,9 +255,11 @@ fn resolve(view: &ReadView, id: &str, score: f32) -> std::result::Result<Option<
     let capture = view.enrolment(number)?.capture;
     let card = view.referenced_card(capture.card)?;
     Ok(Some(Hit {
+        number,
         capture,
         person: kept_record(view, card.person)?.person,
         delivered: card.state.was_delivered() && card.round() == capture.round,
+        awaits_screening: card.awaits_screening() && card.round() == capture.round,
         score,
     }))
 }

@@ -4,6 +4,7 @@
 mod enroller;
 pub(crate) mod gallery;
 pub(crate) mod holder;
+mod late_hits;
 pub(crate) mod matcher;
 mod probes;
 mod record;

@@ -104,9 +104,10 @@ pub(crate) async fn identify(
     gallery.require_intact(progress).await?;
     let found = Box::pin(gallery.search(&fingers, CANDIDATES_MAX)).await?;
     gallery.require_intact(progress).await?;
-    let (hits, _) = found.ok_or_else(|| invalid("images", reasons::PRINTS_POOR))?;
+    let search = found.ok_or_else(|| invalid("images", reasons::PRINTS_POOR))?;
     let mut seen = BTreeSet::new();
-    let hits = hits
+    let hits = search
+        .hits
         .into_iter()
         .filter(|hit| hit.delivered && seen.insert(hit.person));
     Ok(hits.take(max).map(|hit| (hit.person, hit.score)).collect())

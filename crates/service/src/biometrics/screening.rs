@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use banyan_abis_client::{Kind, Sample};
 use banyan_domain::cards::{
-    BiometricFinding, CaptureRef, Card, CardView as _, FindingKind, ReviewDecision,
+    BiometricFinding, CaptureRef, Card, CardView as _, FindingKind, ImagePosition, ReviewDecision,
+    earlier_captures,
 };
 use futures::future::try_join4;
 
@@ -13,7 +14,9 @@ use super::gallery::{Gallery, Hit, Result, kept_record, unavailable, unless_refu
 /// Any two captures with this many of ten fingers have two in common. With five, a person could
 /// enrol once with each hand.
 const FINGERS_MIN: usize = 6;
-const CANDIDATES_MAX: usize = 20;
+pub(super) const CANDIDATES_MAX: usize = 20;
+/// The most captures, besides the reference, that one screening compares.
+const EARLIER_MAX: usize = 20;
 
 /// Checks a file's latest capture, which must have been through enrolment.
 pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<BiometricFinding>> {
@@ -27,6 +30,13 @@ pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<Biom
     // Renewals are searched too: two fingers can pass the 1:1 check while eight are someone else's.
     let with_others = async {
         let is_known = compare_with_reference(gallery, card, &fingers, &mut of_reference).await?;
+        Box::pin(compare_with_earlier(
+            gallery,
+            card,
+            &fingers,
+            &mut of_reference,
+        ))
+        .await?;
         search(gallery, card, &fingers, FindingKind::Duplicate, is_known).await
     };
     let (usable, duplicates, confirmed, of_portrait) = try_join4(
@@ -122,15 +132,42 @@ async fn compare_with_reference(
         None if is_unusable(gallery, reference.checks.enrolment).await? => return Ok(false),
         None => (FindingKind::Inconclusive, 0.0),
     };
-    findings.push(finding(
-        kind,
-        CaptureRef {
-            card: reference.id,
-            round: reference.round(),
-        },
-        score,
-    ));
+    findings.push(finding(kind, reference.latest_capture(), score));
     Ok(false)
+}
+
+/// Compares the fingers with the person's captures for which no card was delivered. These may be
+/// poor, as before a retake, so only a definite difference counts.
+async fn compare_with_earlier(
+    gallery: Gallery<'_>,
+    card: &Card,
+    fingers: &[Sample],
+    findings: &mut Vec<BiometricFinding>,
+) -> Result<()> {
+    let earlier = gallery
+        .service
+        .read_local(|view| earlier_captures(view, &kept_record(view, card.person)?, card))?;
+    if earlier.len() > EARLIER_MAX {
+        findings.push(FindingKind::Inconclusive.into());
+    }
+    for (file, capture) in earlier.into_iter().rev().take(EARLIER_MAX) {
+        let prints = gallery.images(file, &capture, ImagePosition::is_finger);
+        let prints = prints.await?.unwrap_or_default();
+        let is_common = |print: &Sample| fingers.iter().any(|it| it.kind == print.kind);
+        if !prints.iter().any(is_common) {
+            continue;
+        }
+        let compared = unless_refused(gallery.client.compare(fingers, &prints).await)?;
+        if let Some(evidence) = compared.and_then(|it| it.fingers).filter(|it| !it.matched) {
+            let other = CaptureRef {
+                card: file,
+                round: capture.round,
+            };
+            let score = evidence.score.unwrap_or_default();
+            findings.push(finding(FindingKind::Mismatch, other, score));
+        }
+    }
+    Ok(())
 }
 
 /// Whether a finger that is declared missing was rolled for another position.
@@ -171,20 +208,23 @@ async fn search(
     kind: FindingKind,
     is_known: bool,
 ) -> Result<Option<Vec<BiometricFinding>>> {
-    let Some((mut hits, is_complete)) = gallery.search(probe, CANDIDATES_MAX).await? else {
+    let Some(found) = gallery.search(probe, CANDIDATES_MAX).await? else {
         return Ok(None);
     };
+    // A search that cannot find the capture itself may miss any other.
+    let misses_own = found.misses(card.checks.enrolment);
+    let (mut hits, is_complete) = (found.hits, found.is_complete);
     if is_known {
         hits = without_reported(gallery, card, hits)?;
     }
     let mut seen = BTreeSet::from([card.person]);
     hits.retain(|hit| seen.insert(hit.person));
-    // The applicant's own captures could otherwise push a hit off the list.
-    if hits.is_empty() && !is_complete && kind == FindingKind::Duplicate {
-        return Ok(Some(vec![FindingKind::Inconclusive.into()]));
+    let mut findings = Vec::from_iter(hits.iter().map(|hit| finding(kind, hit.capture, hit.score)));
+    // The applicant's own captures can also push a hit off a full list.
+    if kind == FindingKind::Duplicate && (misses_own || findings.is_empty() && !is_complete) {
+        findings.push(FindingKind::Inconclusive.into());
     }
-    let findings = hits.iter().map(|hit| finding(kind, hit.capture, hit.score));
-    Ok(Some(findings.collect()))
+    Ok(Some(findings))
 }
 
 /// Drops hits that were cleared for this applicant, or that were themselves stopped for matching
@@ -214,7 +254,7 @@ fn without_reported(gallery: Gallery<'_>, card: &Card, hits: Vec<Hit>) -> Result
     })
 }
 
-fn finding(kind: FindingKind, other: CaptureRef, score: f32) -> BiometricFinding {
+pub(super) fn finding(kind: FindingKind, other: CaptureRef, score: f32) -> BiometricFinding {
     BiometricFinding {
         other: Some(other),
         score_milli: (score * 1_000.0) as u32,

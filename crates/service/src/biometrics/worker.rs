@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use banyan_domain::Command;
-use banyan_domain::cards::{Backlog, Card, CardId, CardStep, CardView as _};
+use banyan_domain::cards::{Backlog, Card, CardId, CardStep, CardView as _, FindingKind};
 use banyan_wire::errors::Code;
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, join3};
@@ -263,6 +263,15 @@ impl Pass<'_> {
         self.enroller.fill_gaps(gallery, needed).await?;
         let repairs = self.enroller.repairs();
         let findings = tasks::screen(gallery, card).await?;
+        let number = card.checks.enrolment;
+        // If the search missed the capture itself, a repair spares the file a review.
+        if findings
+            .iter()
+            .any(|it| it.kind == FindingKind::Inconclusive)
+            && !self.enroller.is_skipped(number)
+        {
+            Box::pin(self.enroller.make_searchable(gallery, number)).await?;
+        }
         // An empty result means nothing if the matcher lacked data during the search.
         self.enroller.require_intact(gallery).await?;
         if self.enroller.repairs() != repairs {

@@ -220,7 +220,17 @@ impl Bureau {
 
     /// Takes a step as the centre, on the person's latest file.
     pub(crate) fn step(&self, pin: &str, kind: CardStep) -> Result<v1::CardOutcome, String> {
-        let file = self.file(pin);
+        self.step_on(&self.file(pin), kind)
+    }
+
+    /// Takes a step as the centre, on the file that stops the person's latest one.
+    pub(crate) fn decide(&self, pin: &str, kind: CardStep) -> Result<v1::CardOutcome, String> {
+        let files = self.files(pin);
+        let stop = files.iter().find(|it| it.card == files[0].stopped_by);
+        self.step_on(stop.unwrap(), kind)
+    }
+
+    fn step_on(&self, file: &v1::Card, kind: CardStep) -> Result<v1::CardOutcome, String> {
         let step = v1::CardCommand {
             card: file.card,
             serial: file.serial,
@@ -228,7 +238,7 @@ impl Bureau {
             reason: kind.as_str_name().into(),
             lease_seconds: (kind == CardStep::Lease).into(),
             digest: [7; 32].repeat((kind == CardStep::Produce).into()).into(),
-            ..step(pin, kind)
+            ..step(&file.pin, kind)
         };
         self.submit(self.cluster.pki.centre(), command("C06", "1", step))
     }
@@ -297,6 +307,10 @@ impl Bureau {
 
     /// The latest file, as the registrar sees it.
     pub(crate) fn file(&self, pin: &str) -> v1::Card {
+        self.files(pin).remove(0)
+    }
+
+    fn files(&self, pin: &str) -> Vec<v1::Card> {
         let request = v1::GetCardsRequest {
             pin: pin.into(),
             history: true,
@@ -308,7 +322,6 @@ impl Bureau {
             .unwrap()
             .into_inner()
             .cards
-            .remove(0)
     }
 
     /// The open findings with the other person's PIN, once no file waits. An empty PIN lists all.
