@@ -10,6 +10,7 @@ pub(crate) const RELEASES: &[Release] = &[
     Release("format-11"),
     Release("format-12"),
     Release("format-13"),
+    Release("format-14"),
 ];
 
 /// A fixture, named by its directory.

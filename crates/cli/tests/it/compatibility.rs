@@ -401,7 +401,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
 /// earlier versions and earlier links stay to be compared.
 fn remove_linking(old: &Value, new: &mut Value) -> usize {
     let is_linking = |it: &Value| {
-        ["feature level 3", "feature level 4"]
+        ["feature level 3", "feature level 4", "feature level 5"]
             .iter()
             .any(|level| it["provenance"]["document"]["number"] == *level)
     };

@@ -15,13 +15,14 @@ mod members;
 mod nationality;
 mod parents;
 
-pub(super) use members::listed_tie;
+pub(super) use members::{lacks_number, listed_tie};
 pub(super) use nationality::lacks_nationality;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::change::{Change, Staged};
 use super::kin;
+use super::migration::Repair;
 use super::work::{Work, history};
 use crate::indexes::Term;
 use crate::internal::{Feature, Standing};
@@ -75,13 +76,14 @@ pub(super) fn repair<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Ch
     Ok(change)
 }
 
-/// Like [`repair`], for the nationalities of a record's relatives alone.
-pub(super) fn restore_nationalities<V: View>(
+/// Like [`repair`], for only the value that a repair restores.
+pub(super) fn restore<V: View>(
     work: &Work<'_, V>,
     person: PersonId,
+    repair: Repair,
 ) -> Result<Change, ViewFault> {
     let mut change = Change::default();
-    Family::new(work, &mut change).follow_nationalities(person)?;
+    Family::new(work, &mut change).follow_repair(person, repair)?;
     Ok(change)
 }
 

@@ -53,10 +53,11 @@ pub fn migrate_to(
             let repair = Repair::FamilyDerived;
             repair_families(view, position, persons, recounted, repair)
         }
-        FeatureLevel::RELEASE_0_5 => {
-            let repair = Repair::NationalityRestored;
-            repair_families(view, position, persons, Vec::new(), repair)
-        }
+        FeatureLevel::RELEASE_0_5 => [Repair::NationalityRestored, Repair::HouseholdNumberRestored]
+            .into_iter()
+            .try_fold(Vec::new(), |earlier, repair| {
+                repair_families(view, position, persons.clone(), earlier, repair)
+            }),
         _ => Ok(Vec::new()),
     }
 }
@@ -180,7 +181,7 @@ pub fn migrate_families(
 }
 
 /// Adds a version to each record of a range that differs from its derivation, after `mutations`.
-/// Level 5 derives only the relatives' nationalities.
+/// Level 5 derives only what its repair restores.
 fn repair_families(
     view: &impl View,
     position: Position,
@@ -188,11 +189,10 @@ fn repair_families(
     mut mutations: Vec<Mutation>,
     repair: Repair,
 ) -> Result<Vec<Mutation>, ViewFault> {
-    let is_whole = repair == Repair::FamilyDerived;
-    let is_due = if is_whole {
-        has_family
-    } else {
-        families::lacks_nationality
+    let is_due = match repair {
+        Repair::NationalityRestored => families::lacks_nationality,
+        Repair::HouseholdNumberRestored => families::lacks_number,
+        _ => has_family,
     };
     let features = migrated(view, repair.level(), &persons)?;
     let mut view = OverlayView::new(view);
@@ -208,10 +208,9 @@ fn repair_families(
         };
         let envelope = envelope(&record, time, features, repair.reason())?;
         let work = &work(&view, &envelope, position, features)?;
-        let change = if is_whole {
-            families::repair(work, person)?
-        } else {
-            families::restore_nationalities(work, person)?
+        let change = match repair {
+            Repair::FamilyDerived => families::repair(work, person)?,
+            _ => families::restore(work, person, repair)?,
         };
         if let Some(first) = change.records.first().map(|it| it.after.person) {
             let made = commit(work, ordinal, change, first)?;

@@ -154,6 +154,8 @@ features! {
 
     /// A registered spouse, parent or guardian shows a nationality that the form left out.
     RelativeNationality: RELEASE_0_5, Migration;
+    /// A person who waits for a household keeps its number, also if its head is not shown.
+    WaitingKeepsNumber: RELEASE_0_5, Migration;
     /// The state counts the records that each kind of repair has changed.
     RepairCounts: RELEASE_0_5, Enabled;
     /// A confirmed duplicate or mismatch stops all of a person's card files, also in production.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::Repair;
+use banyan_domain::internal::{Repair, household_number};
 use banyan_domain::{
     FIELDS, FieldValue, PersonData, PersonField, PersonId, PersonVersion, RelatedPerson,
     RelationshipRole, VersionNumber, View,
@@ -49,11 +49,60 @@ pub(crate) fn check(
             }
             repairs.push(repair);
         }
-        if let Some(info) = FIELDS.iter().find(|info| is_poorer(info.field, &old, &new)) {
-            return fail(format!(
-                "{repairs:?} dropped something from {:?}",
-                info.field
-            ));
+        let home = new.residence.and_then(|residence| residence.household());
+        let home = home.and_then(|id| after.household(id).unwrap());
+        let has_head = home.is_some_and(|household| household.head().is_some());
+        let is_lost = |field: &PersonField| is_poorer(*field, &old, &new, has_head);
+        if let Some(field) = FIELDS.iter().map(|info| info.field).find(is_lost) {
+            let show = |v: &PersonVersion| match v.data.value(field) {
+                FieldValue::Relative(r) => format!(
+                    "{:?}",
+                    r.map(|r| (
+                        r.name.full(),
+                        r.pin.map(|p| p.as_str().to_owned()),
+                        r.cmnd.is_some(),
+                        r.nationality
+                    ))
+                ),
+                FieldValue::Household(h) => format!(
+                    "{:?} num {:?}",
+                    h.map(|h| (
+                        h.relation(),
+                        h.head()
+                            .map(|r| (r.name.full(), r.pin.is_some(), r.nationality))
+                    )),
+                    household_number(v)
+                ),
+                _ => format!(
+                    "{:?} {:?}",
+                    v.data.marital_status,
+                    v.data.spouse.as_ref().map(|r| r.name.full())
+                ),
+            };
+            let links = Vec::from_iter(new.links.iter().map(|l| {
+                format!(
+                    "{:?}{}{}{:?}",
+                    l.tie,
+                    l.person,
+                    if l.from_forms { "f" } else { "r" },
+                    l.ended.as_ref().map(|e| e.how)
+                )
+            }));
+            let cmds = Vec::from_iter(
+                (1..=new.version.get())
+                    .map(|n| format!("{:?}={}", at(n).provenance.command, show(&at(n)))),
+            );
+            return fail(
+                format!(
+                    "{field:?} dead {} closed {} head {has_head} res {} {:?} {links:?} {cmds:?}",
+                    new.death.is_some(),
+                    new.is_closed(),
+                    new.residence.is_some(),
+                    new.findings.iter().map(|f| f.code).collect::<Vec<_>>()
+                )
+                .replace('"', "")
+                .replace('\\', ""),
+            );
         }
         repairs.sort();
         repairs.dedup();
@@ -81,7 +130,7 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
             Repair::WardQualified => matches!(old, FieldValue::Place(_) | FieldValue::Stay(_)),
             Repair::MergeCompleted | Repair::ChangeRestored => true,
             Repair::FamilyLinked | Repair::FamilyDerived => is_family,
-            Repair::VoidRequested => false,
+            Repair::VoidRequested | Repair::HouseholdNumberRestored => false,
             Repair::NationalityRestored => match (old, new) {
                 (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
                     let nationality = None;
@@ -96,7 +145,7 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
 }
 
 /// Whether a field has lost its value or a detail, other than with a link that has ended.
-fn is_poorer(field: PersonField, old: &PersonVersion, new: &PersonVersion) -> bool {
+fn is_poorer(field: PersonField, old: &PersonVersion, new: &PersonVersion, has_head: bool) -> bool {
     let has_ended = |tie| {
         new.links
             .iter()
@@ -120,6 +169,9 @@ fn is_poorer(field: PersonField, old: &PersonVersion, new: &PersonVersion) -> bo
                 has_ended(RelationshipRole::Parent) || has_ended(RelationshipRole::AdoptiveParent)
             }
             PersonField::LegalRepresentative => has_ended(RelationshipRole::Guardian),
+            PersonField::Household => {
+                !has_head && (household_number(old).is_none() || household_number(new).is_some())
+            }
             _ => false,
         },
     }

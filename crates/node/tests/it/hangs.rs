@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use banyan_document::KEY_SET_FILE;
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
+use banyan_wire::v1::documents_client::DocumentsClient;
 use banyan_wire::v1::{GetDocumentKeysRequest, RunBackupRequest};
 use futures::future::join_all;
 use nix::fcntl::OFlag;
@@ -136,8 +137,8 @@ fn hung_key_files_hold_few_threads_and_fail_only_their_requests() {
     let mut process = start("", |_| String::new());
     let cluster = &process.cluster;
     let get_keys = || async {
-        let mut registry = cluster.centre(0).await;
-        registry.get_document_keys(GetDocumentKeysRequest {}).await
+        let mut documents = DocumentsClient::new(cluster.channel(0, cluster.pki.centre()).await);
+        documents.get_document_keys(GetDocumentKeysRequest {}).await
     };
     let tls = cluster.tls_dir(0);
     let hangs = [KEY_SET_FILE, "client-ca.pem"].map(|file| Hang::at(tls.join(file)));

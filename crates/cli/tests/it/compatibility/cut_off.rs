@@ -14,13 +14,19 @@ use super::{
 };
 use crate::desk::{Desk, Said};
 
-const RELEASE: Release = Release("format-13/cut-off");
+const RELEASES: [Release; 2] = [Release("format-13/cut-off"), Release("format-14/cut-off")];
 const CLOCK: &str = "export LD_PRELOAD=$HOME/clock.so BANYAN_CHAOS_CLOCK=$HOME/clock;";
 const UP: &str = "banyan cluster up --dir cluster";
 
 #[tokio::test]
 async fn an_encrypted_cluster_keeps_its_documents_and_finishes_its_open_work() {
-    let fixture = unpack();
+    for release in &RELEASES {
+        finish_open_work(release).await;
+    }
+}
+
+async fn finish_open_work(release: &Release) {
+    let fixture = unpack(release);
     let desk = &fixture.desk;
     run(desk, UP);
     let slip = "banyan --as registrar@ha-noi document verify documents/intake-slip.pdf";
@@ -28,11 +34,11 @@ async fn an_encrypted_cluster_keeps_its_documents_and_finishes_its_open_work() {
     fixture
         .wait_for(&format!("{CLOCK} {slip}"), is_accepted)
         .await;
-    assert_same_reads(desk);
+    assert_same_reads(release, desk);
     run(desk, "banyan upgrade finalize");
-    assert_same_reads(desk);
+    assert_same_reads(release, desk);
 
-    let waiting = &RELEASE.documents("outbox.jsonl")[0]["output"][0]["items"][0];
+    let waiting = &release.documents("outbox.jsonl")[0]["output"][0]["items"][0];
     assert_eq!(waiting["state"], "waiting");
     let find = "banyan --as centre@central person find --name 'Mạc Thị Ý' --birth-date 2026-11-03";
     let found: Value = run(desk, &format!("{find} --json")).out.parse().unwrap();
@@ -51,7 +57,11 @@ async fn an_encrypted_cluster_keeps_its_documents_and_finishes_its_open_work() {
 
 #[test]
 fn the_backup_of_an_encrypted_cluster_restores() {
-    let fixture = unpack();
+    RELEASES.iter().for_each(restore);
+}
+
+fn restore(release: &Release) {
+    let fixture = unpack(release);
     let desk = &fixture.desk;
     run(
         desk,
@@ -59,21 +69,21 @@ fn the_backup_of_an_encrypted_cluster_restores() {
     );
     run(desk, "banyan backup restore --from repo --force");
     run(desk, UP);
-    assert_same_reads(desk);
+    assert_same_reads(release, desk);
     run(desk, "banyan verify");
 }
 
 /// A cluster on free ports with the fixture's data, keys and certificates.
-fn unpack() -> Fixture {
+fn unpack(release: &Release) -> Fixture {
     let folder = tempfile::tempdir().unwrap().keep();
     let options = Options {
         ports: PortPolicy::Free,
-        ..Options::new(RELEASE.path("topology.toml"), folder.join("cluster"))
+        ..Options::new(release.path("topology.toml"), folder.join("cluster"))
     };
     let contexts = LocalCluster::prepare(&options).unwrap().layout().contexts();
-    RELEASE.unpack(&folder);
+    release.unpack(&folder);
 
-    let recorded = RELEASE.documents("stored.json")[0]["time"]
+    let recorded = release.documents("stored.json")[0]["time"]
         .as_i64()
         .unwrap();
     let ahead_ns = (recorded - OffsetDateTime::now_utc().unix_timestamp()) * 1_000_000_000;
@@ -98,8 +108,8 @@ fn run(desk: &Desk, line: &str) -> Said {
     desk.types(&format!("{CLOCK} {line}")).ends_with(0)
 }
 
-fn assert_same_reads(desk: &Desk) {
-    for recorded in RELEASE.documents("reads.jsonl") {
+fn assert_same_reads(release: &Release, desk: &Desk) {
+    for recorded in release.documents("reads.jsonl") {
         let command = recorded["command"].as_str().unwrap().to_owned();
 
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();

@@ -9,6 +9,7 @@ use super::members::{NUMBER, RELATION};
 use super::{At, Family, entry, is_changed};
 use crate::apply::change::Staged;
 use crate::apply::kin;
+use crate::apply::migration::Repair;
 use crate::apply::reciprocal_links::{differs, half_of};
 use crate::apply::work::history;
 use crate::indexes::Term;
@@ -109,11 +110,18 @@ impl<V: View> Family<'_, V> {
         Ok(())
     }
 
-    /// Adds the nationalities that a stored record's relatives lack, and changes nothing else.
-    pub(super) fn follow_nationalities(mut self, person: PersonId) -> Result<(), ViewFault> {
+    /// Restores the value that a repair names to a stored record, and changes nothing else.
+    pub(super) fn follow_repair(
+        mut self,
+        person: PersonId,
+        repair: Repair,
+    ) -> Result<(), ViewFault> {
         let own = self.stage(person)?;
         let mut data = Arc::clone(&self.open[own].shown);
-        self.show_nationalities(own, &mut data)?;
+        match repair {
+            Repair::HouseholdNumberRestored => self.keep_number(own),
+            _ => self.show_nationalities(own, &mut data)?,
+        }
         for at in 0..self.open.len() {
             self.close(at, (at == own).then(|| Arc::clone(&data)));
         }

@@ -8,12 +8,13 @@ use super::derive::show;
 use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::apply::work::history;
-use crate::persons::entered::Listed;
+use crate::internal::Feature;
+use crate::persons::entered::{Listed, household_number};
 use crate::values::address::streets_agree;
 use crate::{
     Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,
-    MaritalStatus, Member, PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson,
-    Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
+    MaritalStatus, Member, PersonData, PersonField, PersonId, PersonVersion, Place, Rejection,
+    RelatedPerson, Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
 };
 
 pub(super) const RELATION: &str = "household.relation";
@@ -26,6 +27,16 @@ pub(in crate::apply) fn listed_tie(data: &PersonData) -> Option<Role> {
         Relation::Child => Some(Role::Parent),
         _ => None,
     }
+}
+
+/// Whether a stored record waits for a household, and has lost the number that its form gives.
+pub(in crate::apply) fn lacks_number(person: &PersonVersion) -> bool {
+    let stated = person.stating(PersonField::Household).household.as_ref();
+    person.household().is_none()
+        && !person.is_gone()
+        && !person.is_closed()
+        && household_number(person).is_none()
+        && stated.and_then(Household::number).is_some()
 }
 
 fn queries_relation(finding: &crate::Finding) -> bool {
@@ -725,7 +736,7 @@ impl<V: View> Family<'_, V> {
                     .head()
                     .map_or(Ok(false), |it| self.has_lost_head(at, it))?
         {
-            self.after_mut(at).entered_mut().household_number = stated.number().cloned();
+            self.keep_number(at);
             show!(data.household = None);
             return Ok(());
         }
@@ -761,8 +772,20 @@ impl<V: View> Family<'_, V> {
                 stated.members().to_vec(),
             );
         }
+        let person = self.after(at).person;
+        if household.is_none() && Feature::WaitingKeepsNumber.indexes(self.work.features, person) {
+            self.keep_number(at);
+        }
         show!(data.household = household);
         Ok(())
+    }
+
+    /// Keeps the number of a form whose household is not shown.
+    pub(super) fn keep_number(&mut self, at: At) {
+        let person = self.after_mut(at);
+        let stated = person.data.household.as_ref();
+        let number = stated.and_then(Household::number).cloned();
+        person.entered_mut().household_number = number;
     }
 
     /// Returns the members that a form lists, under their present names and without the dead.

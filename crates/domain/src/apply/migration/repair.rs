@@ -24,6 +24,8 @@ coded! {
         FamilyDerived = 6 "family_derived",
         /// A registered relative shows the nationality that level 4 left out.
         NationalityRestored = 7 "nationality_restored",
+        /// A person who waits for a household regains the number that level 4 left out.
+        HouseholdNumberRestored = 8 "household_number_restored",
     }
 }
 
@@ -42,6 +44,7 @@ impl Repair {
             Self::VoidRequested => Feature::DeletionIsRequest,
             Self::FamilyDerived => Feature::DerivedFamily,
             Self::NationalityRestored => Feature::RelativeNationality,
+            Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
         };
         feature.level()
     }
@@ -56,6 +59,7 @@ impl Repair {
             Self::VoidRequested => "deleted by another system",
             Self::FamilyDerived => "derived the family from the entered facts",
             Self::NationalityRestored => "restored the nationality of a registered relative",
+            Self::HouseholdNumberRestored => "restored the household number of the form",
         }
     }
 

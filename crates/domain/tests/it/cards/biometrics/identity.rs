@@ -60,7 +60,8 @@ impl Registry {
     }
 
     fn applicant(&self) -> PersonVersion {
-        self.view.get_by_pin(&self.pin).unwrap().unwrap()
+        let person = self.view.person_by_pin(&self.pin).unwrap().unwrap();
+        self.view.version(person).unwrap().unwrap()
     }
 
     fn stop(&self) -> Option<BiometricStop> {
