@@ -64,8 +64,17 @@ async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
         let (_cluster, desk) = (fixture.start().await, &fixture.desk);
         let before = crate::upgrade::status(desk, 0);
         assert!(before["level"].as_u64() < before["latest_level"].as_u64());
-        desk.types("banyan upgrade finalize").ends_with(0);
+        let report = desk.types("banyan upgrade finalize").ends_with(0).out;
         let after = crate::upgrade::status(desk, 0);
+        let repairs = after["repairs"].as_array().unwrap().iter();
+        let made = Vec::from_iter(repairs.filter(|it| it["records"] != 0));
+        assert!(!made.is_empty(), "{release:?}");
+        for repair in made {
+            let row = ["kind", "level", "records"].map(|key| repair[key].to_string());
+            let row = row.iter().map(|it| it.trim_matches('"'));
+            let is_row = |line: &str| line.split_whitespace().eq(row.clone());
+            assert!(report.lines().any(is_row), "{repair}: {report}");
+        }
         assert_eq!(after["level"], before["latest_level"]);
         assert_same_records_with_families(release, desk);
         // Both are stored with an eth: one in the checkpoint, one in the log tail.
@@ -352,12 +361,15 @@ fn remove_pin_tasks(new: &mut Value) {
 /// Like [`assert_same_records`], after the migration has added versions that link families.
 fn assert_same_records_with_families(release: &Release, desk: &Desk) {
     let counts_emigrants = release.0 < "format-13";
+    let is_before_level_4 = release.0 < "format-14";
     let mut linked = 0;
     for recorded in recordings(release, "reads.jsonl") {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
-        remove_pin_tasks(&mut output);
+        if is_before_level_4 {
+            remove_pin_tasks(&mut output);
+        }
         remove_take_backs(&recorded["output"], &mut output);
         linked += remove_linking(&recorded["output"], &mut output);
         let old = &recorded["output"];
@@ -366,7 +378,7 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk) {
             // Two emigrants leave the population of Nghệ An.
             let residents = |it: &Value| it[0]["parts"][26]["residents"].as_u64().unwrap();
             assert_eq!(residents(&output), residents(old) - 2);
-        } else if command.contains("stats 40 --month") {
+        } else if is_before_level_4 && command.contains("stats 40 --month") {
             // Two persons came and left on one day, and two joined a household only after their death.
             let mut expected = old.clone();
             for (path, population) in [("/0/total", 39), ("/0/parts/0", 18), ("/0/parts/20", 21)] {
@@ -418,7 +430,7 @@ fn remove_linking(old: &Value, new: &mut Value) -> usize {
         if let Some(findings) = new.get_mut("findings").and_then(Value::as_array_mut) {
             findings.retain(|it| it["code"] != "SPOUSE_ONE_SIDED");
         }
-        for key in ["version", "provenance", "since"] {
+        for key in ["version", "provenance", "since", "revision"] {
             new[key] = old[key].clone();
         }
         return 1;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use banyan_domain::internal::{Repair, household_number};
 use banyan_domain::{
-    FIELDS, FieldValue, PersonData, PersonField, PersonId, PersonVersion, RelatedPerson,
-    RelationshipRole, VersionNumber, View,
+    FIELDS, FieldValue, Link, LinkEnding, PersonData, PersonField, PersonId, PersonVersion,
+    RelatedPerson, RelationshipRole, VersionNumber, View,
 };
 
 /// Compares two states of one registry. Returns how many records each repair has changed.
@@ -52,57 +52,11 @@ pub(crate) fn check(
         let home = new.residence.and_then(|residence| residence.household());
         let home = home.and_then(|id| after.household(id).unwrap());
         let has_head = home.is_some_and(|household| household.head().is_some());
-        let is_lost = |field: &PersonField| is_poorer(*field, &old, &new, has_head);
+        let records = new.all_records().flat_map(|id| after.version(id).unwrap());
+        let links = Vec::from_iter(records.flat_map(|record| record.links.to_vec()));
+        let is_lost = |field: &PersonField| is_poorer(*field, &old, &new, &links, has_head);
         if let Some(field) = FIELDS.iter().map(|info| info.field).find(is_lost) {
-            let show = |v: &PersonVersion| match v.data.value(field) {
-                FieldValue::Relative(r) => format!(
-                    "{:?}",
-                    r.map(|r| (
-                        r.name.full(),
-                        r.pin.map(|p| p.as_str().to_owned()),
-                        r.cmnd.is_some(),
-                        r.nationality
-                    ))
-                ),
-                FieldValue::Household(h) => format!(
-                    "{:?} num {:?}",
-                    h.map(|h| (
-                        h.relation(),
-                        h.head()
-                            .map(|r| (r.name.full(), r.pin.is_some(), r.nationality))
-                    )),
-                    household_number(v)
-                ),
-                _ => format!(
-                    "{:?} {:?}",
-                    v.data.marital_status,
-                    v.data.spouse.as_ref().map(|r| r.name.full())
-                ),
-            };
-            let links = Vec::from_iter(new.links.iter().map(|l| {
-                format!(
-                    "{:?}{}{}{:?}",
-                    l.tie,
-                    l.person,
-                    if l.from_forms { "f" } else { "r" },
-                    l.ended.as_ref().map(|e| e.how)
-                )
-            }));
-            let cmds = Vec::from_iter(
-                (1..=new.version.get())
-                    .map(|n| format!("{:?}={}", at(n).provenance.command, show(&at(n)))),
-            );
-            return fail(
-                format!(
-                    "{field:?} dead {} closed {} head {has_head} res {} {:?} {links:?} {cmds:?}",
-                    new.death.is_some(),
-                    new.is_closed(),
-                    new.residence.is_some(),
-                    new.findings.iter().map(|f| f.code).collect::<Vec<_>>()
-                )
-                .replace('"', "")
-                .replace('\\', ""),
-            );
+            return fail(format!("{field:?} says less than before"));
         }
         repairs.sort();
         repairs.dedup();
@@ -144,16 +98,31 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
         }
 }
 
-/// Whether a field has lost its value or a detail, other than with a link that has ended.
-fn is_poorer(field: PersonField, old: &PersonVersion, new: &PersonVersion, has_head: bool) -> bool {
-    let has_ended = |tie| {
-        new.links
-            .iter()
-            .any(|link| link.tie == tie && !link.holds())
-    };
+/// Whether a field has lost its value or a detail, other than with one of the `links` of the
+/// person's records that has ended.
+fn is_poorer(
+    field: PersonField,
+    old: &PersonVersion,
+    new: &PersonVersion,
+    links: &[Link],
+    has_head: bool,
+) -> bool {
+    let has_ended = |tie| links.iter().any(|link| link.tie == tie && !link.holds());
     match (old.data.value(field), new.data.value(field)) {
         (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
-            lacks_detail(old, new)
+            // A parent's merge wrote a nationality that nobody had entered for the child.
+            let is_moved = |link: &Link| {
+                link.tie == RelationshipRole::Parent
+                    && link.ended.iter().any(|end| end.how == LinkEnding::Moved)
+            };
+            let is_parent = matches!(field, PersonField::Father | PersonField::Mother);
+            let entered = RelatedPerson {
+                nationality: old
+                    .nationality
+                    .filter(|_| !(is_parent && links.iter().any(is_moved))),
+                ..old.clone()
+            };
+            lacks_detail(&entered, new)
         }
         (FieldValue::Household(Some(old)), FieldValue::Household(Some(new))) => {
             old.number().is_some() && new.number().is_none()

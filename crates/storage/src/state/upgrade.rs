@@ -5,6 +5,8 @@
 //! The step that completes the migration enables the level. Levels are enabled one at a time, so
 //! each migration starts from a complete state of the level before it.
 
+use std::ops::Range;
+
 use banyan_domain::internal::{Feature, migrate_to};
 use banyan_domain::{
     FeatureLevel, Features, Migration, Mutation, OverlayView, PersonId, Position, View as _,
@@ -68,19 +70,23 @@ impl UpgradeStep {
             super::decide::stage(changes, mutation, None);
         }
         let (progress, mut is_complete) = (Migration { target, migrated }, migrated == total);
-        if level < Feature::WorkIndex.level() && Feature::WorkIndex.level() <= target {
-            let mut offices = OfficeWriter::default();
+        if target == Feature::RepairCounts.level() {
+            view.count_repairs(first..migrated + 1, mutations.clone(), changes)?;
+        }
+        if Feature::WorkIndex.level() <= target {
+            let (mut offices, mut unindexed) = (OfficeWriter::default(), 0..0);
             offices.add(view, &mutations)?;
-            // An empty state may skip levels, so it must finish in this step.
-            let limit = match total {
-                0 => u64::MAX,
-                _ => (u64::from(self.records) * BACKFILL_PER_RECORD).max(BACKFILL_MIN),
-            };
-            is_complete &= offices.backfill(view, limit, is_complete, changes)?;
+            if level < Feature::WorkIndex.level() {
+                // An empty state may skip levels, so it must finish in this step.
+                let limit = match total {
+                    0 => u64::MAX,
+                    _ => (u64::from(self.records) * BACKFILL_PER_RECORD).max(BACKFILL_MIN),
+                };
+                is_complete &= offices.backfill(view, limit, is_complete, changes)?;
+                unindexed = first..migrated + 1;
+            }
             offices.finish(changes);
-            index_work(view, first, progress, mutations, changes)?;
-        } else if target == Feature::RepairCounts.level() {
-            view.count_repairs(first..migrated + 1, mutations, changes)?;
+            index_work(view, unindexed, progress, mutations, changes)?;
         }
         let migration = (!is_complete).then_some(progress);
         let level = if migration.is_some() { level } else { target };
@@ -94,19 +100,17 @@ impl UpgradeStep {
     }
 }
 
-/// Indexes the open work of a step's records, and updates that of the earlier ones that it changes.
+/// Indexes the open work of some records, and updates that of the others that a step changes.
 fn index_work(
     view: &StateView<impl Records>,
-    first: u64,
+    unindexed: Range<u64>,
     progress: Migration,
     mutations: Vec<Mutation>,
     changes: &mut Changes,
 ) -> Result<(), ViewFault> {
     let (mut overlay, mut writer) = (OverlayView::new(view), WorkWriter::default());
     let mut before = Before::read(&overlay, &mutations)?;
-    before
-        .records
-        .extend((first..=progress.migrated).map(PersonId));
+    before.records.extend(unindexed.map(PersonId));
     overlay.absorb(mutations);
     let features = Features {
         migration: Some(progress),

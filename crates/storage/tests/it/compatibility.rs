@@ -90,7 +90,8 @@ fn fixtures_hold_the_record_types_of_their_level() {
         ("image retention", 0x4c..=0x4c),
         ("bars on parents", 0x66..=0x66),
         ("revoked signers", 0x97..=0x97),
-        ("open work and office indexes", 0xd0..=0xd4),
+        ("open work and the index by officer", 0xd0..=0xd2),
+        ("registrars' entries", 0xd4..=0xd4),
     ];
     for release in &RELEASES[1..] {
         let newer = of_level_3.iter().filter(|_| release.0 >= "format-13");
@@ -145,6 +146,8 @@ fn an_upgrade_changes_released_records_only_by_the_repairs_that_it_counts() {
             memory.apply(&mut applied, StateEntry { position, kind });
         }
         let after = StateView::over(memory);
+        let breaches = after.examine(1, |_| true).unwrap().breaches;
+        assert!(breaches.is_empty(), "{release:?}: {breaches:?}");
         let counts = upgrade_law::check(&before, &after).unwrap();
         assert!(!counts.is_empty(), "{release:?}");
         for repair in Repair::ALL {
