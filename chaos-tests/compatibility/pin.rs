@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 /// Fails if `current` lacks a pinned line. With `BANYAN_PIN` set, also pins the new lines.
+#[allow(clippy::disallowed_methods, reason = "tests serve no requests")]
 pub(crate) fn assert_only_grows(file: &str, current: &BTreeSet<String>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../chaos-tests/compatibility/pins")
@@ -16,9 +17,7 @@ pub(crate) fn assert_only_grows(file: &str, current: &BTreeSet<String>) {
         .collect();
     assert!(lost.is_empty(), "{file}: removed or changed: {lost:#?}");
 
-    #[expect(clippy::disallowed_methods, reason = "tests have no command line")]
-    let update = std::env::var_os("BANYAN_PIN").is_some();
-    if update {
+    if std::env::var_os("BANYAN_PIN").is_some() {
         let lines: Vec<_> = current.iter().map(String::as_str).collect();
         fs::write(path, lines.join("\n") + "\n").expect("the pin is writable");
     }

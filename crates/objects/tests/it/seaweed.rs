@@ -77,6 +77,7 @@ impl Drop for Seaweed {
     }
 }
 
+#[allow(clippy::disallowed_methods, reason = "tests have no command line")]
 fn program() -> PathBuf {
     let tools = std::env::var_os("BANYAN_TOOLS").map(PathBuf::from);
     let installed = tools.and_then(|tools| tools.join("seaweedfs/bin/weed").canonicalize().ok());
