@@ -26,6 +26,17 @@ impl FeatureLevel {
     /// The highest level that this program supports.
     pub const LATEST: Self = Self::RELEASE_0_5;
 
+    /// The highest level of an earlier release, by its version number.
+    #[must_use]
+    pub fn of_earlier_release(version: &str) -> Option<Self> {
+        match version.get(..4)? {
+            "0.2." => Some(Self::RELEASE_0_2),
+            "0.3." => Some(Self::RELEASE_0_3),
+            "0.4." => Some(Self::RELEASE_0_4),
+            _ => None,
+        }
+    }
+
     /// The format of data directories and checkpoints that hold data of this level.
     #[must_use]
     pub const fn storage_format(self) -> u32 {

@@ -297,13 +297,7 @@ impl Config {
 impl Package {
     /// The highest feature level whose data it reads.
     pub(super) fn level_max(&self) -> u32 {
-        let level = match self.version.get(..4) {
-            Some("0.2.") => FeatureLevel::RELEASE_0_2,
-            Some("0.3.") => FeatureLevel::RELEASE_0_3,
-            Some("0.4.") => FeatureLevel::RELEASE_0_4,
-            _ => return u32::MAX,
-        };
-        level.0
+        FeatureLevel::of_earlier_release(&self.version).map_or(u32::MAX, |level| level.0)
     }
 
     fn read(path: &Path) -> io::Result<Self> {
