@@ -53,6 +53,8 @@ pub struct Report {
     pub discarded: u64,
     /// Files skipped because a lease on them has not expired.
     pub leased: u64,
+    /// Files skipped because a biometric finding stops them.
+    pub stopped: u64,
     /// Files that could not be produced.
     pub failed: u64,
     /// The first of those.
@@ -190,7 +192,7 @@ impl Worker {
         report: &mut Report,
     ) -> Result<Vec<Job>, WorkerError> {
         // These wait for the centre, and stay in the queue.
-        cards.retain(|card| card.stopped_by == 0);
+        report.stopped += cards.extract_if(.., |card| card.stopped_by != 0).count() as u64;
         let now_ms = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
         report.leased += cards
             .extract_if(.., |card| i128::from(card.lease_until_ms) > now_ms)

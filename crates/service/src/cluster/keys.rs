@@ -37,7 +37,7 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
         return Ok(Outcome::Idle);
     };
     let (checked, stores) = (Arc::clone(&encryption), service.stores.clone());
-    let check = with_master_key(service, move || {
+    let check = with_master_key(service, TIMEOUT, move || {
         banyan_storage::internal::repair_key_ring(&stores)
             .map(|()| (changed_master_key(&checked), checked.is_settled()))
     });
@@ -63,10 +63,16 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
 /// Runs work that reads the master key's files, calls its token, or waits for a rotation that does.
 async fn with_master_key<T: Send + 'static>(
     service: &Service,
+    limit: Duration,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> std::io::Result<T> {
     let name = format!("master key of {}", service.stores.directory().display());
-    Resource::new(name, THREADS).run_within(TIMEOUT, work).await
+    Resource::new(name, THREADS).run_within(limit, work).await
+}
+
+/// Leaves time to tell the caller what hangs.
+fn limit_of(context: &CallContext) -> Duration {
+    context.remaining().mul_f32(0.9)
 }
 
 fn observe_master_key(service: &Service, changed: Option<String>) {
@@ -89,11 +95,11 @@ fn changed_master_key(encryption: &Encryption) -> Option<String> {
 
 pub(crate) async fn get_keys(
     service: &Service,
-    _: &CallContext,
+    context: &CallContext,
     _: &v1::GetKeysRequest,
 ) -> Result<v1::KeyStatus, ErrorDetail> {
     let stores = service.stores.clone();
-    let status = with_master_key(service, move || {
+    let status = with_master_key(service, limit_of(context), move || {
         let mut status = v1::KeyStatus::default();
         let mut changed = None;
         if let Some(encryption) = stores.encryption() {
@@ -140,7 +146,7 @@ pub(crate) async fn rotate_key(
     let encryption = service.stores.encryption().cloned();
     let encryption = encryption.ok_or_else(|| failed("this node has no [encryption] section"))?;
     let master = request.master;
-    let rotated = with_master_key(service, move || match master {
+    let rotated = with_master_key(service, limit_of(context), move || match master {
         true => encryption.rotate_master_key(),
         false => encryption.rotate_data_key(),
     });

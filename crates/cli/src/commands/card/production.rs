@@ -169,12 +169,17 @@ fn summary(report: &Report) -> String {
         produced,
         discarded,
         leased,
+        stopped,
         failed,
         problems,
     } = report;
     let mut text = format!(
         "Produced {produced}, failed {failed}, discarded {discarded}, still leased {leased}."
     );
+    if *stopped > 0 {
+        text +=
+            &format!("\nStopped by biometric findings: {stopped}. `banyan card list` marks them.");
+    }
     text.extend(
         problems
             .iter()
