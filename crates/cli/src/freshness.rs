@@ -14,7 +14,7 @@ use crate::input::Faults;
 /// What a read may ask for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum LevelName {
-    /// Read the node's local state, within --max-staleness if given
+    /// Read the node's local state, within --max-staleness or the command's default
     Local,
     /// Read a state at least as recent as --token
     Session,
@@ -28,7 +28,7 @@ pub(crate) struct Freshness {
     /// Read consistency level [default: local, or session with --token]
     #[arg(long, value_name = "LEVEL", value_enum)]
     consistency: Option<LevelName>,
-    /// Fail if the data may be staler than this, for example 500ms or 2s
+    /// Fail if the data may be staler than this, for example 500ms or 2s [default: 30s for queries and card status, else no limit]
     #[arg(long, value_name = "TIME")]
     max_staleness: Option<humantime::Duration>,
     /// Session token from an earlier response; the result will be at least as recent
@@ -74,12 +74,6 @@ impl Freshness {
             }
             (None, _) => Vec::new(),
         };
-        if forward && level == LevelName::Local && self.max_staleness.is_none() {
-            faults.add(
-                "--forward",
-                "needs a --max-staleness, a --token or --consistency linearizable",
-            );
-        }
         faults.check()?;
         Ok(v1::Consistency {
             forward,
@@ -124,6 +118,7 @@ mod tests {
         let local = |max_staleness_ms| Level::Local(v1::Local { max_staleness_ms });
         let text = banyan_wire::json::token(b"token").unwrap();
         assert_eq!(level(&[]).unwrap(), local(0));
+        assert_eq!(level(&["--forward"]).unwrap(), local(0));
         assert_eq!(level(&["--max-staleness", "1s"]).unwrap(), local(1_000));
         assert_eq!(
             level(&["--consistency", "linearizable"]).unwrap(),
@@ -145,7 +140,6 @@ mod tests {
         };
         assert_eq!(faults(&["--consistency", "session"]), 1);
         assert_eq!(faults(&["--token", "?"]), 1);
-        assert_eq!(faults(&["--forward"]), 1);
         assert_eq!(faults(&["--max-staleness", "10us"]), 1);
         let both = ["--consistency", "linearizable", "--token", "YQ"];
         assert_eq!(faults(&both), 1);

@@ -106,12 +106,12 @@ impl Trouble {
         code == Some(Code::MessageTooLarge)
     }
 
-    /// Whether the leader named a failing dependency, which every endpoint would run into.
+    /// Whether the node named a lasting cause, which says more than a later attempt that timed out.
     pub(crate) fn names_a_cause(&self) -> bool {
         let code = self.detail.as_deref().and_then(ErrorDetail::known_code);
         matches!(
             code,
-            Some(Code::ImageStoreUnavailable | Code::MatcherUnavailable)
+            Some(Code::ImageStoreUnavailable | Code::MatcherUnavailable | Code::TooStale)
         )
     }
 

@@ -21,7 +21,7 @@ macro_rules! methods {
         #[$doc:meta] $name:ident($request:ident) -> $response:ident
             = $method:ident in $($module:ident)::+:
             $access:ident, $effect:ident, $route:ident, $data:ident,
-            $path:literal, $client:ident, $subject:ident;
+            $path:literal, $client:ident, $subject:ident, $releases:tt, $freshness:ident;
     )+ })+ } administration $administration:tt) => {
         impl Client {
             $($(methods! { $client #[$doc] $method($request) -> $response, $route })+)+

@@ -571,6 +571,9 @@ impl Command {
     pub(crate) fn required_level(&self) -> FeatureLevel {
         let is_new = match self.plain() {
             Self::Directory(it) => it.needs_level_4(None),
+            Self::DirectoryWithTerms(_, terms) if terms.max_staleness_seconds.is_some() => {
+                return Feature::PurposeStaleness.level();
+            }
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
             _ => false,

@@ -24,7 +24,7 @@ macro_rules! routes {
         #[doc = $summary:literal] $name:ident($request:ident) -> $response:ident
             = $handler:ident in $($module:ident)::+:
             $access:ident, $effect:ident, $route:ident, $data:ident,
-            $path:literal, $client:ident, $subject:ident;
+            $path:literal, $client:ident, $subject:ident, $releases:tt, $freshness:ident;
     )+ })+ } administration $administration:tt) => {
         pub(crate) const ROUTES: &[Route] = &[$($(Route {
             path: $path,

@@ -124,21 +124,9 @@ async fn document(request: &Request) -> Reply {
     if pin != request.path("uin") {
         request.current_uin.get_or_init(|| pin.clone());
     }
-    let purpose = request.purpose();
-    // A code that verifies offline must not sign stale facts. The older code verifies only against
-    // the registry, so a cut-off province can still issue it.
-    let pdf = if request.staleness().is_some() {
-        let issue = v1::IssueConfirmationRequest {
-            pin,
-            consistency: request.consistency(),
-            purpose,
-        };
-        request.call(issue).await?.pdf
-    } else {
-        let kind = "residence".to_owned();
-        let issue = v1::IssueDocumentRequest { kind, pin, purpose };
-        request.call(issue).await?.pdf
-    };
+    let (kind, purpose) = ("residence".to_owned(), request.purpose());
+    let issue = v1::IssueDocumentRequest { kind, pin, purpose };
+    let pdf = request.call(issue).await?.pdf;
     // A file cannot contain its own hash.
     let boundary = blake3::hash(&pdf);
     let head = format!("--{boundary}\r\nContent-Type: application/pdf\r\n\r\n");

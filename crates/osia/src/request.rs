@@ -176,7 +176,7 @@ impl Request {
         })
     }
 
-    pub(crate) fn staleness(&self) -> Option<u64> {
+    fn staleness(&self) -> Option<u64> {
         let is_read = self.route.row.effect == banyan_service::operation::Effect::Reads;
         self.header(STALENESS)?
             .parse()

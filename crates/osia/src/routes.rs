@@ -36,12 +36,12 @@ macro_rules! routes {
             service: $service,
             method: stringify!($method),
             scope: $scope,
-            row: banyan_service::operation::Row {
-                path: concat!("/osia/", $service, $path),
-                name: $id,
-                access: banyan_service::operation::access::$access,
-                effect: banyan_service::operation::Effect::$effect,
-            },
+            row: banyan_service::operation::access::row(
+                concat!("/osia/", $service, $path),
+                $id,
+                banyan_service::operation::access::$access,
+                banyan_service::operation::Effect::$effect,
+            ),
             handler: |request| Box::pin($handler(request)),
         }),+]
     };

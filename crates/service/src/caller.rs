@@ -7,6 +7,8 @@ use banyan_domain::{Actor, Authentication};
 use bytes::Bytes;
 use tokio::time::Instant;
 
+use crate::operation::Freshness;
+
 /// A principal that an adapter has authenticated, by whatever means.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Authenticated {
@@ -58,6 +60,8 @@ pub struct CallContext {
     pub(crate) reads_relatives: bool,
     /// The PIN by which the request names its subject.
     pub(crate) named_pin: Option<banyan_domain::Pin>,
+    /// What every snapshot of this call must meet.
+    pub(crate) freshness: Freshness,
 }
 
 /// Moves a call's deadline by the time that its request took to arrive.

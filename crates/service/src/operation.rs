@@ -1,11 +1,9 @@
 //! Dispatch of requests to their handlers, generated from the [table](banyan_wire::operations!).
 
 pub mod access;
-#[doc(hidden)]
-pub mod compat;
 
-pub use access::{Access, Effect, Row};
-use banyan_domain::Pin;
+pub use access::{Access, Effect, Freshness, Row};
+use banyan_domain::{Pin, Role};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
@@ -124,13 +122,26 @@ macro_rules! releases {
     };
 }
 
+macro_rules! freshness {
+    (any) => {
+        Freshness::Any
+    };
+    (vouches) => {
+        Freshness::Vouches
+    };
+    (current) => {
+        Freshness::Current
+    };
+}
+
 macro_rules! row {
-    ($service:ident, $name:ident, $access:ident, $effect:ident) => {
+    ($service:ident, $name:ident, $access:ident, $effect:ident, $freshness:ident) => {
         Row {
             path: concat!("/banyan.v1.", stringify!($service), "/", stringify!($name)),
             name: stringify!($name),
             access: access::$access,
             effect: Effect::$effect,
+            freshness: freshness!($freshness),
         }
     };
 }
@@ -141,7 +152,7 @@ macro_rules! implement {
             #[$doc:meta] $name:ident($request:ident) -> $response:ident
                 = $handler:ident in $($module:ident)::+:
                 $access:ident, $effect:ident, $route:ident, $data:ident,
-                $path:literal, $client:ident, $subject:ident, $releases:tt;
+                $path:literal, $client:ident, $subject:ident, $releases:tt, $freshness:ident;
         )+ })+ }
         administration { $($admin:ident { $(
             $a_name:ident($a_request:ident) -> $a_response:ident
@@ -150,8 +161,8 @@ macro_rules! implement {
     ) => {
         /// Every operation.
         pub const ROWS: &[Row] = &[
-            $($(row!($service, $name, $access, $effect),)+)+
-            $($(row!($admin, $a_name, $a_access, $a_effect),)+)+
+            $($(row!($service, $name, $access, $effect, $freshness),)+)+
+            $($(row!($admin, $a_name, $a_access, $a_effect, any),)+)+
         ];
 
         #[cfg(test)]
@@ -224,7 +235,7 @@ macro_rules! implement {
             type Response = v1::$response;
 
             fn row(&self) -> &'static Row {
-                &row!($service, $name, $access, $effect)
+                &row!($service, $name, $access, $effect, $freshness)
             }
 
             async fn execute(
@@ -243,7 +254,7 @@ macro_rules! implement {
             type Response = v1::$a_response;
 
             fn row(&self) -> &'static Row {
-                &row!($admin, $a_name, $a_access, $a_effect)
+                &row!($admin, $a_name, $a_access, $a_effect, any)
             }
 
             // Boxed for the same reason as `execute_routed`.
@@ -263,7 +274,7 @@ macro_rules! implement {
     };
 }
 
-banyan_wire::operation_rows!(implement);
+banyan_wire::operations!(implement);
 
 /// An async body is compiled in each crate that polls it. Returning a boxed future from a function
 /// that is neither generic nor inlined compiles the handlers once, here, instead of in each adapter.
@@ -287,8 +298,14 @@ fn execute_routed(
             fill_office(&mut method, office);
         }
         context.named_pin = subject_of(&method).and_then(|it| Pin::parse_typed(it.0).ok());
-        match routing::serve(service, &context, method).await {
+        context.freshness = service.freshness_of(&method)?;
+        let is_agency_read =
+            context.actor().role == Role::Agency && method.row().effect == Effect::Reads;
+        let answer = routing::serve(service, &context, method).await;
+        match answer {
             Answer::Error(detail) => Err(detail),
+            // The node may have learned of a suspension while it caught up for this read.
+            answer if is_agency_read => service.check_active(&mut context).map(|()| answer),
             answer if context.actor().citizen().is_some() => Ok(for_citizen(answer)),
             answer => Ok(answer),
         }

@@ -53,6 +53,7 @@ pub(crate) fn read_change(change: &v1::ChangeDirectory) -> Result<Command, Fault
 pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     let (mut gather, mut terms) = (Gather::default(), Terms::default());
     let given = entry.terms.clone().unwrap_or_default();
+    terms.max_staleness_seconds = Some(given.max_staleness_seconds).filter(|it| *it > 0);
     terms.card_status = given.card_status;
     terms.by_cmnd = given.by_cmnd;
     terms.fold_names = given.fold_names;
@@ -81,6 +82,7 @@ fn terms_to_wire(terms: &Terms) -> v1::Terms {
         customers_only: terms.customers_only,
         listing_days: terms.listing_days.map_or(0, u32::from),
         citizens_may_end: terms.citizens_may_end,
+        max_staleness_seconds: terms.max_staleness_seconds.unwrap_or(0),
     }
 }
 

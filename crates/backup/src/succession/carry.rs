@@ -107,6 +107,9 @@ impl Restrictions {
             if !Feature::ListingsEnd.is_on(view.features().map_err(local)?) {
                 (terms.listing_days, terms.citizens_may_end) = (None, false);
             }
+            if !Feature::PurposeStaleness.is_on(view.features().map_err(local)?) {
+                terms.max_staleness_seconds = None;
+            }
             let terms = own.as_ref().and_then(|it| {
                 Some(it.terms.narrowed(&terms)).filter(|narrowed| *narrowed != it.terms)
             });

@@ -293,6 +293,11 @@ pub(super) fn describe(entry: &DirectoryEntry) -> String {
         let terms = entry.terms.clone().unwrap_or_default();
         for (is_set, label, text) in [
             (terms.card_status, "allows: ", "card status"),
+            (
+                terms.max_staleness_seconds > 0,
+                "data at most: ",
+                &format!("{} s old", terms.max_staleness_seconds),
+            ),
             (terms.by_cmnd, "allows: ", "look-up by CMND"),
             (terms.fold_names, "allows: ", "names without diacritics"),
             (terms.customers_only, "events of: ", "listed customers only"),

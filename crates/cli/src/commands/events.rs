@@ -66,7 +66,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         area: selection.area.unwrap_or_default(),
         cursor: saved.clone().unwrap_or(selection.from),
         limit: 0,
-        // Otherwise a cut-off node would look like a registry in which nothing happens.
+        // A run with --once must see every write that came before it.
         consistency: Some(v1::Consistency {
             level: Some(Level::Linearizable(v1::Linearizable {})),
             forward: false,

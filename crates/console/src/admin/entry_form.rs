@@ -86,6 +86,7 @@ impl<'a> EntryForm<'a> {
         self.flag("entry.purpose.biometric_identify", "admin.biometric_identify", &mut it.biometric_identify);
         self.count("entry.purpose.daily_limit", "admin.daily_limit", &mut it.daily_limit);
         self.count("entry.purpose.miss_limit", "admin.miss_limit", &mut it.miss_limit);
+        self.count("entry.terms.max_staleness_seconds", "admin.staleness", &mut terms.max_staleness_seconds).optional("admin.staleness_hint");
         self.count("entry.purpose.disclosure_delay_days", "admin.delay", &mut it.disclosure_delay_days).optional("admin.delay_hint");
 
         let mut feed = it.feed.take().unwrap_or_default();

@@ -6,7 +6,6 @@ use banyan_wire::v1::{self, CardValidity as Validity};
 use maud::{Markup, html};
 
 use super::{file, images};
-use crate::layout::STALE_MS;
 use crate::{Page, person, ui};
 
 /// Whether the text is meant as a card's QR code or machine-readable zone, even a damaged one.
@@ -87,11 +86,7 @@ fn request(scan: &Scan, purpose: String) -> Option<v1::GetCardStatusRequest> {
 
 /// The tone, heading and explanation of a status.
 fn wording(status: &v1::GetCardStatusResponse, has_serial: bool) -> [&'static str; 3] {
-    let age = status.as_of.as_ref().and_then(|it| it.staleness_ms);
     match status.validity() {
-        Validity::Valid if age.is_none_or(|ms| ms > STALE_MS) => {
-            ["warn", "verdict.was_valid", "verdict.stale"]
-        }
         Validity::Valid if status.outdated => ["warn", "verdict.valid", "verdict.outdated"],
         Validity::Valid if status.holder_matches => ["good", "verdict.valid", "verdict.face"],
         Validity::Valid => ["good", "verdict.valid", "verdict.compare"],
@@ -192,25 +187,16 @@ mod tests {
     use crate::i18n::Language;
 
     #[test]
-    fn only_a_valid_card_on_fresh_data_is_green() {
+    fn only_a_valid_card_is_green() {
         for validity in (1..).map_while(|code| Validity::try_from(code).ok()) {
-            for staleness_ms in [Some(0), Some(STALE_MS + 1), None] {
-                let status = v1::GetCardStatusResponse {
-                    validity: validity.into(),
-                    as_of: Some(v1::AsOf {
-                        staleness_ms,
-                        ..Default::default()
-                    }),
-                    ..Default::default()
-                };
-                let [tone, _, why] = wording(&status, true);
-                assert_eq!(
-                    tone == "good",
-                    (validity, staleness_ms) == (Validity::Valid, Some(0))
-                );
-                assert_eq!(tone == "bad", validity != Validity::Valid);
-                assert!(Language::Vietnamese.find(why).is_some(), "{why}");
-            }
+            let status = v1::GetCardStatusResponse {
+                validity: validity.into(),
+                ..Default::default()
+            };
+            let [tone, _, why] = wording(&status, true);
+            assert_eq!(tone == "good", validity == Validity::Valid);
+            assert_eq!(tone == "bad", validity != Validity::Valid);
+            assert!(Language::Vietnamese.find(why).is_some(), "{why}");
         }
     }
 

@@ -198,9 +198,14 @@ pub struct Terms {
     pub listing_days: Option<u16>,
     /// A citizen can end their own listing.
     pub citizens_may_end: bool,
+    /// How old the data behind an answer may be. A caller can only tighten it.
+    pub max_staleness_seconds: Option<u32>,
 }
 
 impl Terms {
+    /// How old the data behind an answer that vouches may be, unless another bound is set.
+    pub const DEFAULT_STALENESS_SECONDS: u32 = 30;
+
     /// These terms without what the later ones in `other` forbid.
     #[must_use]
     pub fn narrowed(&self, other: &Self) -> Self {
@@ -216,6 +221,12 @@ impl Terms {
                 .chain(other.listing_days)
                 .min(),
             citizens_may_end: self.citizens_may_end || other.citizens_may_end,
+            max_staleness_seconds: match (self.max_staleness_seconds, other.max_staleness_seconds) {
+                (Some(own), Some(later)) => Some(own.min(later)),
+                (own, later) => own
+                    .or(later)
+                    .map(|it| it.min(Self::DEFAULT_STALENESS_SECONDS)),
+            },
         }
     }
 }

@@ -156,6 +156,8 @@ features! {
     RelativeNationality: RELEASE_0_5, Migration;
     /// A person who waits for a household keeps its number, also if its head is not shown.
     WaitingKeepsNumber: RELEASE_0_5, Migration;
+    /// A purpose can set how old the data behind its answers may be.
+    PurposeStaleness: RELEASE_0_5, Enabled;
     /// The state counts the records that each kind of repair has changed.
     RepairCounts: RELEASE_0_5, Enabled;
     /// A confirmed duplicate or mismatch stops all of a person's card files, also in production.

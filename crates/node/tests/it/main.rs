@@ -29,6 +29,7 @@ mod feed;
 mod followers;
 mod forecast;
 mod forwarding;
+mod freshness;
 mod hangs;
 mod health;
 mod http_edge;

@@ -24,7 +24,7 @@ use super::many::accepted_pins;
 use super::people::{self, HA_NOI};
 
 /// The person lives in Hà Nội and is citizen 1.
-const CALLERS: [(&str, &str); 9] = [
+pub(crate) const CALLERS: [(&str, &str); 9] = [
     ("centre", "client/centre/centre/-"),
     ("home", "client/home/registrar/01"),
     ("away", "client/away/registrar/40"),
@@ -144,22 +144,39 @@ pub(crate) fn leaf(identity: &str) -> Leaf {
 
 macro_rules! unary {
     (routed { $($service:ident { $(
-        $name:ident($request:ident) -> $response:ident = $handler:ident in $($module:ident)::+: $($column:ident),+;
+        #[$doc:meta] $name:ident($request:ident) -> $response:ident
+            = $handler:ident in $($module:ident)::+: $($column:tt),+;
     )+ })+ } administration $rest:tt) => {
         #[allow(clippy::cognitive_complexity, reason = "one arm for each operation")]
-        async fn unary(channel: Channel, call: Method) -> Answer {
+        pub(crate) async fn unary(channel: Channel, call: Method, timeout: Option<Duration>) -> Answer {
             let path = PathAndQuery::from_static(call.row().path);
             let mut client = tonic::client::Grpc::new(channel);
             client.ready().await.unwrap();
             let result = match call {
-                $($(Method::$name(it) => client.unary(tonic::Request::new(it), path, ProstCodec::default())
+                $($(Method::$name(it) => client.unary(timed(it, timeout), path, ProstCodec::default())
                     .await.map(|it| Answer::$name(it.into_inner())),)+)+
             };
-            result.unwrap_or_else(|status| Answer::Error(errors::from_status(&status).unwrap()))
+            result.unwrap_or_else(|status| Answer::Error(detail_of(&status)))
         }
     };
 }
-banyan_service::operation_table!(unary);
+banyan_wire::operations!(unary);
+
+fn timed<T>(message: T, timeout: Option<Duration>) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(message);
+    if let Some(timeout) = timeout {
+        request.set_timeout(timeout);
+    }
+    request
+}
+
+fn detail_of(status: &tonic::Status) -> v1::ErrorDetail {
+    errors::from_status(status).unwrap_or_else(|| {
+        // The caller's own timer fired.
+        assert_eq!(status.code(), tonic::Code::Cancelled, "{status:?}");
+        v1::ErrorDetail::new(errors::Code::DeadlineExceeded, "no response in time")
+    })
+}
 
 async fn streamed(channel: Channel, call: Method) -> Answer {
     let calls = tokio_stream::once(v1::Call {
@@ -178,7 +195,7 @@ async fn streamed(channel: Channel, call: Method) -> Answer {
         .unwrap()
 }
 
-async fn post(cluster: &TestCluster, identity: &str, path: &str, body: &Value) -> Value {
+pub(crate) async fn post(cluster: &TestCluster, identity: &str, path: &str, body: &Value) -> Value {
     let (key, body) = (
         body["idempotency_key"].as_str().unwrap_or("-"),
         body.to_string(),
@@ -209,7 +226,7 @@ fn error_code(answer: Answer) -> Option<String> {
 }
 
 /// Two persons, a captured card file and an agency with a purpose. Returns the first PIN.
-async fn populate(cluster: &TestCluster) -> String {
+pub(crate) async fn populate(cluster: &TestCluster) -> String {
     let mut registry = cluster.centre(0).await;
     let persons = [1, 2].map(|number| people::register(number, HA_NOI));
     let pin = accepted_pins(&mut registry, 1, persons).await.remove(0);
@@ -368,7 +385,7 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
                 "stream" if who != "operator" => {
                     error_code(Box::pin(streamed(channel.clone(), call)).await)
                 }
-                _ => error_code(Box::pin(unary(channel.clone(), call)).await),
+                _ => error_code(Box::pin(unary(channel.clone(), call, None)).await),
             };
             let denials = [
                 errors::Code::NotAuthorised,

@@ -51,7 +51,7 @@ pub(crate) async fn list_audit(
         &["accepted", "replayed", "refused"],
     );
     faults.none(())?;
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let person = reading.read(|view| asked.map_or(Ok(None), |it| view.get_by(&it)))?;
     if asked.is_some() && person.is_none() {
         service

@@ -61,7 +61,7 @@ pub(crate) async fn list_access(
         return Err(errors::no_leader());
     }
     let _permit = query::admit(chains, context)?;
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let person = reading.read(|view| match (&asked, actor.citizen()) {
         (Some(asked), _) => view.get_by(asked),
         (None, own) => own.map_or(Ok(None), |own| view.version(own)),

@@ -43,7 +43,7 @@ pub(crate) async fn verify_access(
         // What is not anchored in time is reported as unanchored.
         let _ = Box::pin(anchoring).await;
     }
-    service.open_latest(context).await?;
+    service.open_reading(context, None).await?;
     let mut check = Check {
         chains,
         page: VerifyAccessResponse {

@@ -61,7 +61,7 @@ pub(crate) async fn get_attachment(
     else {
         return Err(ErrorDetail::of_faults(&faults.0));
     };
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let (person, actor) = (record(&reading, context, &request.pin)?, context.actor());
     let scan = reading
         .read(|view| view.attachment(id))?

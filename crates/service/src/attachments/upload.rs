@@ -36,7 +36,7 @@ pub(crate) async fn put_attachment(
         );
     }
     require_level(service, context, FeatureLevel::RELEASE_0_3).await?;
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let current = record(&reading, context, &request.pin)?;
     if current.is_closed() {
         return Err(refused(Rejection::PersonNotFound));

@@ -62,7 +62,7 @@ async fn produced_card(
     if !service.consensus.leads() {
         return Err(errors::no_leader());
     }
-    let viewer = Viewer::new(service, context, service.open_latest(context).await?);
+    let viewer = Viewer::new(service, context, service.open_reading(context, None).await?);
     let person = viewer.reading.read(|view| view.person_by_pin(pin))?;
     let person = person.ok_or_else(|| rejected(Rejection::PersonNotFound))?;
     let card = viewer.reading.read(|view| view.latest_card(person))?;

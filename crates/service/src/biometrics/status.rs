@@ -43,7 +43,7 @@ pub(crate) async fn get_matching_status(
     if !service.consensus.leads() {
         return Err(errors::no_leader());
     }
-    service.open_latest(context).await?;
+    service.open_reading(context, None).await?;
     let progress = service.read_local(|view| view.enrolment_progress())?;
     let mut status = known(service)?;
     let required = status.mode() == v1::MatchingMode::Required;

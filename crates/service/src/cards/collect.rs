@@ -133,7 +133,7 @@ pub(crate) async fn collect_card_images(
         ));
     }
     let store = store(service)?;
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let page = reading.read(|view| Page::read(view, index))?;
     let next = reading.read(|view| next_page(view, index))?;
     let (mut response, lost) = collect(store, index, page, request).await?;

@@ -83,7 +83,7 @@ async fn open_file(
 ) -> Result<(Viewer, Card), ErrorDetail> {
     let unknown = || ErrorDetail::of_faults(&[Fault::new("card", reasons::CARD_FILE)]);
     let id = given(id).map(CardId).ok_or_else(unknown)?;
-    let viewer = Viewer::new(service, context, service.open_latest(context).await?);
+    let viewer = Viewer::new(service, context, service.open_reading(context, None).await?);
     match viewer.reading.read(|view| view.card(id))? {
         Some(card) if viewer.may_see(&card)? => Ok((viewer, card)),
         // A registrar does not learn which numbers are in use elsewhere.

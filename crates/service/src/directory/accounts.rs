@@ -137,6 +137,12 @@ impl Service {
         Ok(is_active)
     }
 
+    /// Refuses a suspended caller.
+    pub(crate) fn check_active(&self, context: &mut CallContext) -> Result<(), ErrorDetail> {
+        let is_active = self.look_up_account(context)?;
+        is_active.then_some(()).ok_or_else(no_account)
+    }
+
     fn check_citizen(&self, actor: &Actor, method: &Method) -> Result<(), ErrorDetail> {
         let own = actor.citizen().ok_or_else(no_account)?;
         let record = self.read_local(|view| view.version(own))?;

@@ -46,8 +46,7 @@ pub(crate) async fn issue_document(
     }
     let asked = faults.none(kind.zip(whose))?;
     let (kind, whose) = asked.ok_or_else(|| incomplete("a kind and a pin are required"))?;
-    // Paper cannot warn of stale data, so the caller has no choice of consistency.
-    let reading = service.open_latest(&context.with_half_the_time()).await;
+    let reading = service.open_reading(context, None).await;
     let reading = reading.map_err(|it| it.because("document.cut_off", &[]))?;
     let (actor, now) = (context.actor(), Timestamp(service.clock.now_ms()));
     let today = CalendarDate::in_viet_nam(now);

@@ -6,12 +6,13 @@ use std::time::Duration;
 use banyan_document::tracking_number;
 use banyan_domain::{Actor, Principal, Role};
 use banyan_wire::errors::Code;
-use banyan_wire::v1::{ErrorDetail, VerifyDocumentResponse};
+use banyan_wire::v1::{ErrorDetail, VerifyDocumentRequest, VerifyDocumentResponse};
 use tokio::time::Instant;
 
 use super::slip::track;
 use super::verify::{METHOD, Signed, authenticate, check, invalid};
 use crate::directory::limits::Windowed;
+use crate::operation::Operation as _;
 use crate::pipeline::access_log::{Access, PUBLIC};
 use crate::{Authenticated, CallContext, Deadline, Service};
 
@@ -103,6 +104,7 @@ impl Service {
             office: None,
             reads_relatives: false,
             named_pin: None,
+            freshness: VerifyDocumentRequest::default().row().freshness,
         };
         let mut access = Access::new(METHOD, None, Vec::new());
         access.is_public = true;

@@ -8,7 +8,6 @@ use banyan_document::{Invalid, KeySet, Subject, Verified, bare_code, is_legacy, 
 use banyan_domain::{CalendarDate, PersonId, PersonRef, PersonVersion, Role, Timestamp, View as _};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, ErrorDetail};
-use tokio::time::Instant;
 
 use super::earlier::{undo_additions, unrefine_status, without_details};
 use super::facts::{Stated, gather};
@@ -18,7 +17,7 @@ use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::validation::Faults;
 use crate::places::Places;
-use crate::{CallContext, Deadline, Service};
+use crate::{CallContext, Service};
 
 /// How long a check waits for the leader before it falls back on this node's copy.
 const LEADER_WAIT: Duration = Duration::from_secs(3);
@@ -53,7 +52,7 @@ pub(crate) async fn verify_document(
         Err(cause) => {
             let number = tracking_number(&request.code);
             let response = number.map_or_else(|| Ok(invalid(cause)), |it| track(service, it))?;
-            let reading = service.open_reading(context, None).await?;
+            let reading = service.open_unconfirmed(context).await?;
             service
                 .disclose(context, reading, access, |_| response)
                 .await
@@ -97,16 +96,10 @@ pub(super) async fn check(
         return check_slip(service, context, slip, access).await;
     }
     let is_specimen = service.has_specimen_keys().await?;
-    let deadline = Deadline(Instant::now() + LEADER_WAIT.min(context.remaining() / 2));
-    let (reading, is_current) = match service
-        .open_latest(&CallContext {
-            deadline,
-            ..context.clone()
-        })
-        .await
-    {
+    let brief = context.within(LEADER_WAIT.min(context.remaining() / 2));
+    let (reading, is_current) = match service.open_reading(&brief, None).await {
         Ok(reading) => (reading, !service.test_copy),
-        Err(_) => (service.open_reading(context, None).await?, false),
+        Err(_) => (service.open_unconfirmed(context).await?, false),
     };
     let Assessment {
         validity,
@@ -166,7 +159,7 @@ async fn check_slip(
     slip: &Verified,
     mut access: Access,
 ) -> Result<Logged<v1::VerifyDocumentResponse>, ErrorDetail> {
-    let reading = service.open_reading(context, None).await?;
+    let reading = service.open_unconfirmed(context).await?;
     let found = match tracking_number(&slip.claims.sub) {
         // The registry cannot confirm the name on a slip. Its typed number still gives the state.
         _ if slip.is_key_revoked => invalid(Invalid::RevokedKey),

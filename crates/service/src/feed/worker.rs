@@ -442,6 +442,7 @@ impl Worker {
             office: None,
             reads_relatives: false,
             named_pin: None,
+            freshness: crate::operation::Freshness::Vouches,
             organisation: Some(self.subscription.name().organisation.as_str().into()),
         })
     }

@@ -47,7 +47,7 @@ impl<'a> Search<'a> {
         let case = faults
             .none(case)?
             .ok_or_else(|| incomplete("a case number is required"))?;
-        let reading = service.open_latest(context).await?;
+        let reading = service.open_reading(context, None).await?;
         let purpose = granted(&reading, context, &request.purpose)?;
         let forbidden = || {
             ErrorDetail::new(

@@ -29,7 +29,7 @@ pub(crate) async fn verify_biometrics(
     );
     faults.none(())?;
 
-    let reading = service.open_latest(context).await?;
+    let reading = service.open_reading(context, None).await?;
     let purpose = granted(&reading, context, &request.purpose)?;
     let Some(purpose) = purpose.filter(|it| it.biometric_verify && identity.is_allowed(it)) else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);

@@ -1,5 +1,7 @@
 //! Authorisation by role. The domain's policy later decides on the records themselves.
 
+use std::time::Duration;
+
 use banyan_domain::policy::{Action, Resource, decide};
 use banyan_domain::{CommandName, Role, Units};
 use banyan_wire::errors::Code;
@@ -74,6 +76,20 @@ pub enum Effect {
     Writes,
 }
 
+/// How old the data behind an answer may be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Freshness {
+    /// Any age, unless the caller states a bound.
+    Any,
+    /// The answer vouches for a fact to an outsider. A default bound applies unless the caller
+    /// states another.
+    Vouches,
+    /// Vouches under a purpose that has its own bound, which the caller can only tighten.
+    AtMost(Duration),
+    /// Every acknowledged write, whatever the caller states.
+    Current,
+}
+
 /// One method or route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Row {
@@ -85,6 +101,8 @@ pub struct Row {
     pub access: Access,
     /// What a timeout means.
     pub effect: Effect,
+    /// How old its data may be.
+    pub freshness: Freshness,
 }
 
 impl Row {
@@ -118,12 +136,14 @@ impl Row {
     }
 }
 
+/// A route outside the operation table. Each operation that it calls keeps its own freshness.
 pub const fn row(path: &'static str, name: &'static str, access: Access, effect: Effect) -> Row {
     Row {
         path,
         name,
         access,
         effect,
+        freshness: Freshness::Any,
     }
 }
 

@@ -270,6 +270,7 @@ impl Batch<'_> {
             office: None,
             reads_relatives: false,
             named_pin: None,
+            freshness: crate::operation::Freshness::Current,
         };
         let is_active = self.service.look_up_account(&mut context)?;
         let standing = match self.credential(actor, item)? {

@@ -39,6 +39,7 @@ impl Service {
                 .encode_to_vec());
         };
         let (consistency, method) = (request.consistency.clone(), Method::GetPerson(request));
+        context.freshness = method.row().freshness;
         let look_up = async {
             self.check_account(&mut context, &method)?;
             let reading = self.open_reading(&context, consistency.as_ref()).await?;

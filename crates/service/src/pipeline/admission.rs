@@ -133,6 +133,7 @@ impl Gate {
                 office: None,
                 reads_relatives: false,
                 named_pin: None,
+                freshness: row.freshness,
             },
             pass,
         })

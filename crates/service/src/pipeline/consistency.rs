@@ -1,4 +1,5 @@
-//! Opens a snapshot at the requested consistency level and reports its staleness.
+//! Opens a snapshot that meets the operation's freshness and the caller's consistency level, and
+//! reports its staleness.
 //!
 //! What is fresh enough is decided in `banyan_consensus`, which opens the snapshot and checks the bound.
 
@@ -6,19 +7,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::{BarrierError, ReadLevel, ReadRefusal, Snapshots, TooStale};
+use banyan_domain::directory::Terms;
 use banyan_domain::{CalendarDate, Position, Timestamp, UnitsOn, View as _, ViewFault};
 use banyan_storage::{FaultCell, ReadView};
 use banyan_wire::errors::Code;
 use banyan_wire::token::{Token, TokenFault};
+use banyan_wire::v1::call::Method;
 use banyan_wire::v1::consistency::Level;
-use banyan_wire::v1::{AsOf, Consistency, ErrorDetail, Linearizable};
+use banyan_wire::v1::{AsOf, Consistency, ErrorDetail};
 use futures::FutureExt as _;
 
 use super::errors;
+use super::purposes::Grant;
+use crate::operation::{Freshness, Operation as _};
 use crate::{CallContext, ServiceParts};
 
 /// A reader that was too late waits this long: a barrier is taken and applied well within it.
 const STALE_RETRY: Duration = Duration::from_millis(100);
+/// How often a waiting read checks whether the node is cut off. A barrier gets this long even then,
+/// because the link may just have returned.
+const CUT_OFF_CHECK: Duration = Duration::from_millis(250);
+/// The bound of an answer that vouches, unless its purpose or its caller sets another.
+const VOUCHING_BOUND: Duration = Duration::from_secs(Terms::DEFAULT_STALENESS_SECONDS as u64);
 
 /// One snapshot that holds what was asked for.
 pub(crate) struct ReadSnapshot(banyan_consensus::ReadSnapshot<Opened>);
@@ -55,8 +65,34 @@ impl Snapshots for State<'_> {
     }
 }
 
+/// The level that a read must meet, given the one that its caller stated.
+fn required(freshness: Freshness, stated: ReadLevel) -> ReadLevel {
+    match (freshness, stated) {
+        (Freshness::Current, _) | (_, ReadLevel::Linearizable) => ReadLevel::Linearizable,
+        (Freshness::Any, _) | (Freshness::Vouches, ReadLevel::Within(_)) => stated,
+        (Freshness::Vouches, _) => ReadLevel::Within(VOUCHING_BOUND),
+        (Freshness::AtMost(most), ReadLevel::Within(bound)) => ReadLevel::Within(bound.min(most)),
+        (Freshness::AtMost(most), _) => ReadLevel::Within(most),
+    }
+}
+
 impl ServiceParts {
-    /// A snapshot of this node's state that holds what the read asks for, within the caller's time.
+    /// The freshness of a call: that of its row in the operation table, or its purpose's bound.
+    pub(crate) fn freshness_of(&self, method: &Method) -> Result<Freshness, ErrorDetail> {
+        let declared = method.row().freshness;
+        let purpose = match method {
+            Method::QueryPerson(request) => &request.purpose,
+            Method::ReadEvents(request) => &request.purpose,
+            _ => return Ok(declared),
+        };
+        let purpose = self.read_local(|view| Grant::of(view, purpose))?;
+        let seconds = purpose.and_then(|it| it.terms.max_staleness_seconds);
+        Ok(seconds.map_or(declared, |it| {
+            Freshness::AtMost(Duration::from_secs(it.into()))
+        }))
+    }
+
+    /// A snapshot that meets the call's freshness and the level that its caller stated.
     ///
     /// # Errors
     /// The refusal: too stale, a token that is ahead or of another history, no leader that a quorum confirms.
@@ -66,19 +102,23 @@ impl ServiceParts {
         consistency: Option<&Consistency>,
     ) -> Result<ReadSnapshot, ErrorDetail> {
         let incarnation = self.consensus.incarnation();
-        let level = self.level(consistency)?;
-        let state = State(self);
-        let open = || {
-            self.consensus
-                .open_reading(level, context.remaining(), &state)
+        let stated = self.level(consistency)?;
+        let level = required(context.freshness, stated);
+        if matches!(stated, ReadLevel::After(_)) && stated != level {
+            // The token and the bound both apply. A later snapshot holds what this one does.
+            Box::pin(self.open_waiting(context, stated)).await?;
+        }
+        let is_met = match level {
+            ReadLevel::Any => true,
+            ReadLevel::Within(bound) => self.consensus.staleness().is_some_and(|it| it <= bound),
+            ReadLevel::After(_) | ReadLevel::Linearizable => false,
         };
         // Most reads need no barrier, and their futures should not carry the room for one.
-        let at_once = (level == ReadLevel::Any).then(|| open().now_or_never());
+        let at_once = is_met.then(|| self.open_at(context, level).now_or_never());
         let opened = match at_once.flatten() {
-            Some(opened) => opened,
-            None => Box::pin(open()).await,
+            Some(opened) => opened?,
+            None => Box::pin(self.open_waiting(context, level)).await?,
         };
-        let opened = opened.map(ReadSnapshot).map_err(refusal_detail)?;
         if self.consensus.incarnation() != incarnation {
             // The cluster was begun anew in the entries that were waited for: the token is of the history before.
             self.level(consistency)?;
@@ -86,20 +126,69 @@ impl ServiceParts {
         Ok(opened)
     }
 
-    /// A snapshot that includes every acknowledged write.
+    /// A snapshot that includes every acknowledged write, for a step that needs more than the rest
+    /// of its operation.
     pub(crate) async fn open_latest(
         &self,
         context: &CallContext,
     ) -> Result<ReadSnapshot, ErrorDetail> {
-        let level = Some(Level::Linearizable(Linearizable {}));
-        self.open_reading(
-            context,
-            Some(&Consistency {
-                level,
-                forward: false,
-            }),
-        )
-        .await
+        Box::pin(self.open_at(context, ReadLevel::Linearizable)).await
+    }
+
+    /// A snapshot of any age, for an answer that confirms nothing.
+    pub(crate) async fn open_unconfirmed(
+        &self,
+        context: &CallContext,
+    ) -> Result<ReadSnapshot, ErrorDetail> {
+        Box::pin(self.open_at(context, ReadLevel::Any)).await
+    }
+
+    async fn open_at(
+        &self,
+        context: &CallContext,
+        level: ReadLevel,
+    ) -> Result<ReadSnapshot, ErrorDetail> {
+        let (state, within) = (State(self), context.remaining());
+        let opened = self.consensus.open_reading(level, within, &state).await;
+        opened.map(ReadSnapshot).map_err(refusal_detail)
+    }
+
+    /// Waits for a level. A call that vouches or signs gives up once this node is cut off.
+    async fn open_waiting(
+        &self,
+        context: &CallContext,
+        level: ReadLevel,
+    ) -> Result<ReadSnapshot, ErrorDetail> {
+        let opening = Box::pin(self.open_at(context, level));
+        // A new leader still counts as cut off until its first barrier.
+        if context.freshness == Freshness::Any || self.consensus.leads() {
+            return opening.await;
+        }
+        let cut_off = async {
+            tokio::time::sleep(CUT_OFF_CHECK.min(context.remaining() / 2)).await;
+            while !self.consensus.is_cut_off() {
+                tokio::time::sleep(CUT_OFF_CHECK).await;
+            }
+        };
+        let state = tokio::select! {
+            biased;
+            opened = opening => match opened.as_ref().err().and_then(ErrorDetail::known_code) {
+                Some(Code::TooStale | Code::NoLeader) => "has not caught up with a leader",
+                _ => return opened,
+            },
+            () = cut_off => "is cut off from the leader",
+        };
+        let need = match level {
+            ReadLevel::Within(bound) => {
+                let staleness = self.consensus.staleness();
+                TooStale { staleness, bound }.to_string()
+            }
+            _ => "the call needs current data".to_owned(),
+        };
+        let text = format!("this node {state} and cannot confirm the answer: {need}");
+        Err(ErrorDetail::new(Code::TooStale, text)
+            .with_retry_after(STALE_RETRY)
+            .because("read.cannot_confirm", &[]))
     }
 
     /// Waits until this node has applied an entry.
@@ -281,5 +370,33 @@ pub(crate) fn barrier_detail(error: &BarrierError) -> ErrorDetail {
             ErrorDetail::new(Code::Overloaded, text).with_retry_after(STALE_RETRY)
         }
         BarrierError::Stopped => ErrorDetail::new(Code::ShuttingDown, text),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_caller_widens_only_the_default_bound() {
+        let within = |seconds| ReadLevel::Within(Duration::from_secs(seconds));
+        let (any, latest) = (ReadLevel::Any, ReadLevel::Linearizable);
+        let token = ReadLevel::After(Position::default());
+        let stated = [any, token, within(5), within(600), latest];
+        let minute = Freshness::AtMost(Duration::from_secs(60));
+        for (freshness, expected) in [
+            (Freshness::Any, stated),
+            (
+                Freshness::Vouches,
+                [within(30), within(30), within(5), within(600), latest],
+            ),
+            (
+                minute,
+                [within(60), within(60), within(5), within(60), latest],
+            ),
+            (Freshness::Current, [latest; 5]),
+        ] {
+            assert_eq!(stated.map(|it| required(freshness, it)), expected);
+        }
     }
 }

@@ -17,7 +17,7 @@ use super::trust::speaks_for;
 use super::upstream::{Upstream, is_relaying};
 use crate::commands::submit::check_write;
 use crate::health::substitutes::shares_images_with_leader;
-use crate::operation::{Effect, Operation as _, Route, dispatch, route_of};
+use crate::operation::{Effect, Freshness, Operation as _, Route, dispatch, route_of};
 use crate::outbox::intake::submit_or_queue;
 use crate::{CallContext, Service};
 
@@ -79,9 +79,15 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
     }
 }
 
-/// A review on a stale copy would not match the write that follows it, and paper cannot warn of one.
-const fn needs_current_data(method: &Method) -> bool {
-    matches!(method, Method::IssueDocument(_)) || matches!(method, Method::Submit(it) if it.dry_run)
+/// Whether a copy that receives no updates cannot serve a call.
+fn needs_current_data(method: &Method) -> bool {
+    match method {
+        // A review on a stale copy would not match the write that follows it.
+        Method::Submit(request) => request.dry_run,
+        // The request itself has chosen this node.
+        Method::SubmitBatch(_) | Method::VerifyAccess(_) => false,
+        _ => method.row().freshness != Freshness::Any,
+    }
 }
 
 /// Whether the leader accepts this caller through this node.

@@ -386,7 +386,7 @@ codes! {
         => "Ask an operator to bootstrap the cluster or add the node with `banyan member add`, then retry.";
     TooStale 409 "BNY-0409" "TOO_STALE" Unavailable Unavailable 503
         "the node's data may be staler than the read allows"
-        => "Retry after the delay given in the error, use another node, or allow more staleness.";
+        => "Use another node, or retry when this node has caught up with the leader.";
     StateReplaced 410 "BNY-0410" "STATE_REPLACED" Unavailable Unavailable 503
         "the node is installing a snapshot and cannot serve reads"
         => "Use another node, or retry later.";

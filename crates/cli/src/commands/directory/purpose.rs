@@ -65,6 +65,9 @@ pub(crate) struct Purpose {
     /// Whether a query can ask if the person's card is valid [initially: false]
     #[arg(long, value_name = "BOOL")]
     card_status: Option<bool>,
+    /// How old the data behind an answer may be; callers can only tighten it. With 0, it is 30 unless the caller states another bound [initially: 0]
+    #[arg(long, value_name = "SECONDS")]
+    max_staleness_seconds: Option<u32>,
     /// Whether a query can name the person by CMND [initially: false]
     #[arg(long, value_name = "BOOL")]
     by_cmnd: Option<bool>,
@@ -150,6 +153,10 @@ impl Purpose {
     fn edit(&self, entry: &mut DirectoryEntry) {
         let mut terms = entry.terms.clone().unwrap_or_default();
         set(&mut terms.card_status, self.card_status.as_ref());
+        set(
+            &mut terms.max_staleness_seconds,
+            self.max_staleness_seconds.as_ref(),
+        );
         set(&mut terms.by_cmnd, self.by_cmnd.as_ref());
         set(&mut terms.fold_names, self.fold_names.as_ref());
         set(&mut terms.customers_only, self.customers_only.as_ref());

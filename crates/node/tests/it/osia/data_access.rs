@@ -133,7 +133,7 @@ async fn the_document_is_a_pdf(home: &Osia<'_>, pin: &str) -> Vec<u8> {
 }
 
 #[test]
-fn only_a_stale_read_issues_the_older_confirmation() {
+fn a_stated_bound_does_not_change_the_document() {
     let cluster = TestCluster::start(1);
     let home = Osia::new(&cluster, HOME);
     let pin = cluster.run(register(&home, "a", biographic("Hoa")));
@@ -142,7 +142,7 @@ fn only_a_stale_read_issues_the_older_confirmation() {
     cluster.run(the_document_is_a_pdf(&stale, &pin));
     let methods = access_records(&cluster).into_iter().map(|it| it.method);
     let issued = Vec::from_iter(methods.filter(|it| it.starts_with("Issue")));
-    assert_eq!(issued, ["IssueDocument", "IssueConfirmation"]);
+    assert_eq!(issued, ["IssueDocument"; 2]);
 }
 
 #[test]
