@@ -308,8 +308,9 @@ families() {
   centre "$undo"
   reviewer "$undo --approve"
 
-  record "printf '%s\n' pin,issued,expires,state >cards$n.csv" \
-    "$father,2021-04-15,never,active $mother,2021-04-16,never,held $son,2021-04-17,,lost"
+  record "printf '%s\n' pin,issued,expires,state,birth_date >cards$n.csv" \
+    "$father,2021-04-15,never,active,1955-02-0$n $mother,2021-04-16,never,held,1956-03-0$n" \
+    "$son,2021-04-17,,lost,1982-04-0$n"
   centre "card import cards$n.csv"
   registrar "marriage register $son 'Kim Min Su' --nationality KR --date 2022-01-04" \
     "--issued 2022-01-04"

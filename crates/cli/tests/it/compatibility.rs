@@ -473,6 +473,19 @@ fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
             desk.types(&format!("banyan --as registrar@central {home}"))
                 .ends_with(0);
         }
+        // A list of cards now needs a name or birth date. The ignored column keeps a note.
+        if recorded["command"]
+            .as_str()
+            .unwrap()
+            .contains("card import cards3.csv")
+        {
+            let path = desk.folder.join("cards3.csv");
+            let added = ["birth_date", "1955-02-03", "1956-03-03", "1982-04-03"];
+            let list = read(&path);
+            let rows = list.lines().zip(added);
+            let rows = Vec::from_iter(rows.map(|(row, born)| format!("{row},{born},address")));
+            fs::write(path, rows.join("\n")).unwrap();
+        }
         rerun(desk, &recorded);
     }
 }

@@ -200,7 +200,8 @@ test("a card and its holder", async (t) => {
   });
 
   await t.test("imported cards show their hold, first renewal day and removal", async () => {
-    const rows = `pin,issued,state\n${sister},2022-04-15,held\n${sister},2024-08-20,active\n`;
+    const rows = `pin,issued,state,full_name\n${sister},2022-04-15,held,Lô Thị Mẫu\n` +
+      `${sister},2024-08-20,active,Lô Thị Mẫu\n`;
     await writeFile(join(cluster.scratch, "old.csv"), rows);
     await decide("card import old.csv");
     await run("pki issue citizen-2 --role citizen --dir cluster/pki");

@@ -23,7 +23,7 @@ const FORMS = [
     `Hồ Văn Bé;01/06/2015;Nam;${SON};H3;Con;;;`,
   ].map((row, at) => `DC-${at};15/01/2025;${row};40;16681`),
 ].join("\n");
-const CARDS = `pin,issued\n${MOTHER},2024-05-04\n${ELDER},2024-05-04\n`;
+const CARDS = `pin,issued,born\n${MOTHER},2024-05-04,1990-11-21\n${ELDER},2024-05-04,1950-02-02\n`;
 const CARD_CODE = `${MOTHER}||Lê Thị Hòa|21111990|Nữ|Nghệ An|04052024`;
 
 test("a ward's day", async (t) => {

@@ -34,10 +34,10 @@ test("an officer's desk", async (t) => {
     ].map((row, at) => `DC-${at};${row};01;01;00001;Khơ Mú;Công giáo`),
   ]);
   await load("card import", [
-    "pin,issued,expires,state",
-    `${WIFE},2021-05-04,,lost`,
-    `${WIFE},2022-06-07,${inDays(30)},active`,
-    ...CROWD.map((pin) => `${pin},2017-01-05,,active`),
+    "pin,issued,expires,state,full_name",
+    `${WIFE},2021-05-04,,lost,Lê Thị Hòa`,
+    `${WIFE},2022-06-07,${inDays(30)},active,Lê Thị Hòa`,
+    ...CROWD.map((pin) => `${pin},2017-01-05,,active,Đỗ An`),
   ]);
   const page = await cluster.open("registrar@central");
   const search = async (query, on = page) => {

@@ -26,7 +26,9 @@ test("reviews and refusals", async (t) => {
     cluster.banyan("--as", `${who}@central`, ...args, "--office=C", `--document=${++documents}`);
   /** @type {(pin: string) => Promise<void>} */
   const giveCard = async (pin) => {
-    await writeFile(join(cluster.scratch, `${pin}.csv`), `pin,issued\n${pin},2022-03-04\n`);
+    const name = FORMS.split("\n").find((row) => row.includes(pin))?.split(";")[2];
+    const list = `pin,issued,full_name\n${pin},2022-03-04,${name}\n`;
+    await writeFile(join(cluster.scratch, `${pin}.csv`), list);
     await write("centre", "card", "import", `${pin}.csv`);
   };
   /** @type {(pin: string) => Promise<any>} */

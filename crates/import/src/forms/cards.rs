@@ -28,6 +28,8 @@ pub struct Settings {
     pub map: Vec<Mapping>,
     /// Reads hidden and struck-out rows instead of refusing them.
     pub include_hidden: bool,
+    /// The cards are to be removed, which needs neither a name nor a birth date.
+    pub remove: bool,
 }
 
 /// One row of a list.
@@ -93,7 +95,7 @@ impl<R: BufRead> Reader<R> {
             }
         };
         let table = tables.pop_front().ok_or(OpenError::Empty)?;
-        let fields = columns::resolve(&names, &settings.map)?;
+        let fields = columns::resolve(&names, &settings.map, !settings.remove)?;
         notes.extend(columns::notes(&names, &fields));
         let mut reader = Self {
             table,
@@ -232,6 +234,7 @@ impl<R: BufRead> Reader<R> {
             cells
                 .map(|(field, cell)| (*field, self.text(*field, cell)))
                 .collect(),
+            !self.settings.remove,
         )
     }
 

@@ -4,7 +4,7 @@
 
 use std::collections::HashSet;
 use std::fs::File;
-use std::io::{self, BufReader};
+use std::io::{self, BufReader, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -41,14 +41,14 @@ const BATCH_ROWS: usize = 500;
 
 #[derive(Debug, Args)]
 pub(crate) struct Import {
-    /// List of cards (.xlsx, .xls, .ods, CSV or JSON Lines) with the columns pin and issued, and
-    /// optionally expires, state, full_name and birth_date; `-` is standard input
+    /// List of cards (.xlsx, .xls, .ods, CSV or JSON Lines) with the columns pin, issued, and
+    /// full_name or birth_date, and optionally expires and state; `-` is standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// File format [default: inferred from the file name, otherwise csv]
     #[arg(long, value_enum)]
     format: Option<FormatArgument>,
-    /// File for rejected rows [default: FILE.rejected.csv]
+    /// New file for rejected rows [default: FILE.rejected.csv]
     #[arg(long, value_name = "FILE")]
     rejected: Option<PathBuf>,
     /// Check each row against the registry without changing it or writing any file
@@ -88,6 +88,7 @@ impl Import {
         settings.table = self.table.options();
         settings.map.clone_from(&self.map);
         settings.include_hidden = self.include_hidden;
+        settings.remove = self.remove;
         let format = self
             .format
             .map(Format::from)
@@ -359,12 +360,10 @@ async fn send(
     let path = import
         .rejected
         .clone()
-        .unwrap_or_else(|| beside(&import.file, "rejected.csv"));
-    if path
-        .canonicalize()
-        .is_ok_and(|it| import.file.canonicalize().ok() == Some(it))
-    {
-        return Err(Failure::usage("--rejected must not be the list itself"));
+        .unwrap_or_else(|| unused_beside(&import.file, "rejected", "csv"));
+    if path.symlink_metadata().is_ok() {
+        let message = format!("{} exists; give --rejected a new file", path.display());
+        return Err(Failure::usage(message));
     }
     let mut file = RejectsFile::fresh(&path).map_err(|error| {
         Failure::new(
@@ -450,7 +449,18 @@ fn write_corrections(import: &Import, rejects: &Path) -> anyhow::Result<PathBuf>
             rows.push(cells);
         }
     }
-    let path = beside(&import.file, "corrections.xlsx");
-    std::fs::write(&path, write_workbook(&header, &rows)?)?;
+    let workbook = write_workbook(&header, &rows)?;
+    let path = unused_beside(&import.file, "corrections", "xlsx");
+    File::create_new(&path)?.write_all(&workbook)?;
     Ok(path)
+}
+
+/// `FILE.STEM.EXTENSION`, with a number after the stem if that exists: a user may have edited it.
+fn unused_beside(file: &Path, stem: &str, extension: &str) -> PathBuf {
+    let (mut path, mut number) = (beside(file, &format!("{stem}.{extension}")), 1_u64);
+    while path.symlink_metadata().is_ok() {
+        number += 1;
+        path = beside(file, &format!("{stem}-{number}.{extension}"));
+    }
+    path
 }

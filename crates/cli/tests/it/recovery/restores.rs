@@ -13,8 +13,9 @@ async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
     let (mut cluster, desk) = desk::cluster().await;
     let [removed, lost, revoked, replaced, both, renewed] =
         [1, 2, 3, 4, 5, 6].map(|it| resident(&desk, it));
-    let import =
-        |pin: &str| format!("printf 'pin,issued\\n{pin},2025-04-15\\n' | {CENTRE} import -");
+    let import = |pin: &str| {
+        format!("printf 'pin,issued,born\\n{pin},2025-04-15,2024-02-29\\n' | {CENTRE} import -")
+    };
     assert!(
         CardOffice::of(&cluster)
             .unwrap()

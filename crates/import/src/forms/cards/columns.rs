@@ -124,7 +124,11 @@ pub(super) fn field_of(name: &str, map: &[Mapping]) -> Option<Field> {
 }
 
 /// Resolves every name. An unknown one is refused, because it may be a misspelt `state`.
-pub(super) fn resolve(names: &[String], map: &[Mapping]) -> Result<Vec<Field>, OpenError> {
+pub(super) fn resolve(
+    names: &[String],
+    map: &[Mapping],
+    needs_holder: bool,
+) -> Result<Vec<Field>, OpenError> {
     if names.iter().any(|it| values::date(it).is_ok()) {
         return Err(OpenError::Malformed(
             "the first row is data: add a header above it".into(),
@@ -165,6 +169,10 @@ pub(super) fn resolve(names: &[String], map: &[Mapping]) -> Result<Vec<Field>, O
             .filter(|it| !fields.contains(it))
             .map(|it| it.name()),
     );
+    let names_holder = |it: &Field| matches!(it, Field::Name(_) | Field::BirthDate);
+    if needs_holder && !fields.iter().any(names_holder) {
+        fault.missing.push("full_name or birth_date");
+    }
     if fault == HeaderFault::default() {
         Ok(fields)
     } else {
@@ -183,7 +191,6 @@ pub(super) fn notes(names: &[String], fields: &[Field]) -> Vec<String> {
     for (field, effect) in [
         (Field::Expires, "the law on the issue date sets the expiry"),
         (Field::State, "each person's newest card is active"),
-        (Field::Name(0), "a mistyped PIN may go unnoticed"),
     ] {
         if !fields.contains(&field) {
             notes.push(format!("there is no {} column, so {effect}", field.name()));

@@ -25,6 +25,7 @@ const NEVER: &str = "never|no expiry|không thời hạn|vô thời hạn|31/12/
 /// The cells come with their columns, as text or as the reason why they have none.
 pub(super) fn command(
     mut cells: Vec<(Field, Result<String, FaultReason>)>,
+    needs_holder: bool,
 ) -> Result<v1::CardCommand, Vec<RowFault>> {
     // A state needs the expiry, a remark needs the state, and a name its parts in order.
     cells.sort_by_key(|(field, _)| match field {
@@ -47,6 +48,12 @@ pub(super) fn command(
             Field::Name(0),
             name_from_wire(name, "").map(drop).map_err(cause),
         );
+    }
+    // A year alone would not catch a mistyped PIN, which itself contains the year.
+    let has_birthday = row.card.birth_date.is_some_and(|it| it.day != 0);
+    if needs_holder && faults.is_empty() && row.card.name.is_none() && !has_birthday {
+        let rule = FaultReason::from("is required, unless birth_date has a day and a month");
+        faults.push(RowFault::named(Field::Name(0).name(), rule));
     }
     if !faults.is_empty() {
         return Err(faults);

@@ -35,17 +35,47 @@ fn csv(text: &str) -> Vec<String> {
 }
 
 #[test]
+fn a_card_needs_its_holders_name_or_birthday_unless_it_is_removed() {
+    let list = format!("pin,issued\n{PIN},15/4/2021");
+    let mut settings = Settings::default();
+    let error = read(list.as_bytes(), Format::Csv, &settings).unwrap_err();
+    assert!(
+        error.to_string().contains("full_name or birth_date"),
+        "{error}"
+    );
+    settings.remove = true;
+    assert_eq!(
+        read(list.as_bytes(), Format::Csv, &settings).unwrap(),
+        ["2021-04-15"]
+    );
+    for (holder, expected) in [
+        ("Lô Thị An,", "2021-04-15 An"),
+        (",17/5/1990", "2021-04-15"),
+        (",", "full_name: is required"),
+        (",1990", "full_name: is required"),
+    ] {
+        let rows = csv(&format!(
+            "pin,issued,full_name,birth_date\n#,15/4/2021,{holder}"
+        ));
+        assert!(rows[0].starts_with(expected), "{holder}: {rows:?}");
+    }
+}
+
+#[test]
 fn an_offices_list_is_read_between_its_title_and_its_footer() {
     let list = "DANH SÁCH THẺ\n\
         STT;Tên;Họ đệm;Giới tính;Số CCCD;Ngày cấp;Có giá trị đến;Tình trạng\n\
         1;An;Lô Thị;Nữ;040 190 000 001;5/4/2021;17052030;Đã mất\n\n\
-        2;;;;#;15.04.2021;Không thời hạn;\n\
+        2;Ba;Lô Thị;;#;15.04.2021;Không thời hạn;\n\
         Tổng cộng: 2\n";
     assert_eq!(
         csv(list),
-        ["2021-04-05 2030-05-17 lost An", "2021-04-15 never"]
+        ["2021-04-05 2030-05-17 lost An", "2021-04-15 never Ba"]
     );
-    assert_eq!(csv("Title\npin\tissued\n#\t2021-04-15"), ["2021-04-15"]);
+    assert_eq!(
+        csv("Title\npin\tissued\tborn\n#\t2021-04-15\t1990-05-17"),
+        ["2021-04-15"]
+    );
 }
 
 #[test]
@@ -67,10 +97,11 @@ fn a_doubtful_cell_refuses_only_its_row() {
         ("#,15/4/2021,,,đã thu hồi năm 2023", "row: a remark"),
         ("#,15/4/2021,,,bị đánh cắp", "row: a remark"),
         ("#,15/4/2021,,,đã cắt góc", "row: a remark"),
-        ("#,15/4/2021", "row: row has 2 fields"),
+        ("#,15/4/2021", "row: row has 3 fields"),
     ] {
         let rows = csv(&format!(
-            "pin,issued,expires,state,note\n{row}\n#,1/2/2016,1/1/2020,hết hạn,\n"
+            "born,pin,issued,expires,state,note\n17/5/1990,{row}\n\
+             17/5/1990,#,1/2/2016,1/1/2020,hết hạn,\n"
         ));
         assert!(rows[0].starts_with(fault), "{row}: {rows:?}");
         assert_eq!(rows[1], "2016-02-01 2020-01-01 active");
@@ -80,7 +111,7 @@ fn a_doubtful_cell_refuses_only_its_row() {
 #[test]
 fn an_expired_card_needs_no_date() {
     assert_eq!(
-        csv("pin,issued,state\n#,15/4/2021,Hết hạn"),
+        csv("pin,issued,state,born\n#,15/4/2021,Hết hạn,17/5/1990"),
         ["2021-04-15 passed active"]
     );
 }
@@ -96,7 +127,8 @@ fn a_workbooks_swapped_dates_and_hidden_rows_are_refused() {
     let mut book = Workbook::new();
     let sheet = book.add_worksheet();
     let style = |text: &str| rust_xlsxwriter::Format::new().set_num_format(text);
-    sheet.write_row(0, 0, ["pin", "issued"]).unwrap();
+    sheet.write_row(0, 0, ["pin", "issued", "name"]).unwrap();
+    sheet.write_column(1, 2, ["Lô Thị An"; 3]).unwrap();
     for row in 1..4 {
         sheet
             .write_number_with_format(row, 0, 40_190_000_001.0, &style("000000000000"))
@@ -117,7 +149,7 @@ fn a_workbooks_swapped_dates_and_hidden_rows_are_refused() {
     assert!(rows[0].contains("swapped day and month"), "{rows:?}");
     assert_eq!(
         rows[1..],
-        ["2021-04-15".to_owned(), format!("row: {HIDDEN}")]
+        ["2021-04-15 An".to_owned(), format!("row: {HIDDEN}")]
     );
 }
 
@@ -126,10 +158,10 @@ fn a_header_is_refused_until_every_column_is_known() {
     for (header, map, error) in [
         ("pin,expires", None, Some("missing columns: issued")),
         ("pin,issued,stat", None, Some("unknown columns: stat")),
-        ("pin,issued,stat", Some("stat=state"), None),
+        ("pin,issued,stat,name", Some("stat=state"), None),
         ("pin,issued,Ngày mất", None, Some("unknown columns")),
         ("pin,issued,Ngày cấp", None, Some("named twice: issued")),
-        ("pin,issued,Ngày cấp", Some("3=-"), None),
+        ("pin,issued,Ngày cấp,born", Some("3=-"), None),
         ("pin,issued", Some("3=-"), Some("matches no column")),
         ("040190000001,15/4/2021", None, Some("first row is data")),
         ("<?xml version='1.0'?>", None, Some("XML")),
@@ -156,7 +188,9 @@ fn json_members_must_be_known_single_strings() {
         ),
         (r#""stat": "lost""#, "row: object has a member"),
     ] {
-        let line = format!(r#"{{"pin": "{PIN}", "issued": "2021-04-15", {more}}}"#);
+        let line = format!(
+            r#"{{"pin": "{PIN}", "issued": "2021-04-15", "birth_date": "1990-05-17", {more}}}"#
+        );
         let rows = read(line.as_bytes(), Format::JsonLines, &Settings::default()).unwrap();
         assert!(rows[0].starts_with(expected), "{rows:?}");
     }
