@@ -164,7 +164,9 @@ impl Worker {
                         return Ok(report);
                     }
                 }
-                let leased = self.lease(jobs, page.records_signers, &mut report).await?;
+                let signer = page.records_signers.then(|| self.signer.id());
+                let specimen = page.records_specimens.then(|| self.signer.is_specimen());
+                let leased = self.lease(jobs, signer, specimen, &mut report).await?;
                 let results = self.render(leased, &mut report).await?;
                 self.record(results, &mut report).await?;
                 self.recover(&mut report).await?;
@@ -226,14 +228,15 @@ impl Worker {
     async fn lease(
         &self,
         jobs: Vec<Job>,
-        records_signers: bool,
+        signer: Option<String>,
+        specimen: Option<bool>,
         report: &mut Report,
     ) -> Result<Vec<(Job, u64)>, WorkerError> {
-        let signer = records_signers.then(|| self.signer.id());
         let lease = |job: &Job| v1::CardCommand {
             expected_version: job.card.version,
             lease_seconds: self.options.lease_seconds,
             signer: signer.clone().unwrap_or_default(),
+            specimen,
             ..step(&job.card, CardStep::Lease, 0)
         };
         let steps: Vec<_> = jobs.iter().map(lease).collect();

@@ -306,7 +306,7 @@ impl Log {
             match command.step {
                 CardStep::Capture(_) => command.card = Some(file.id),
                 CardStep::Lease(seconds) if self.level() >= Feature::CardSigners.level() => {
-                    command.step = CardStep::LeaseFor(seconds, SignerId(1));
+                    command.step = CardStep::LeaseFor(seconds, SignerId(1), None);
                 }
                 CardStep::Produce(_) | CardStep::Spoil | CardStep::Deliver => {
                     command.serial = file.serial();

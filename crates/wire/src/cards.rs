@@ -159,6 +159,7 @@ pub fn card_to_wire(card: &Card) -> v1::Card {
         outdated: card.outdated,
         imported: card.imported,
         signer: card.signer.map(|it| it.to_string()).unwrap_or_default(),
+        specimen: card.specimen,
         serial: card.serial().unwrap_or_default().get(),
         ..Default::default()
     }
@@ -200,6 +201,7 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fau
             checks,
             has_dated_places: false,
             signer: gather.optional("signer", &card.signer, SignerId::parse),
+            specimen: card.specimen,
         })
     };
     let card = read();

@@ -141,6 +141,100 @@ async fn a_card_is_issued_verified_held_and_lost() {
     finish(cluster, desk).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
+    let (cluster, desk) = desk::cluster().await;
+    let office = CardOffice::of(&cluster).unwrap();
+    let [holder, waiting] = [1, 2].map(|it| resident(&desk, it));
+    for pin in [&holder, &waiting] {
+        assert!(office.enrol(pin).await.unwrap());
+    }
+    run(&desk, CENTRE, "new-signer ds --dir keys", 0);
+    run(&desk, CENTRE, &format!("{PRODUCE} --out out"), 0);
+    run(&desk, CENTRE, &format!("deliver {holder} --serial 101"), 0);
+    assert_eq!(
+        read(&desk, CENTRE, "status --serial 101", 0)["specimen"],
+        true
+    );
+
+    // The same data under real document keys, as after a trial's backup is restored.
+    desk.types("sed -i '/specimen/s/true/false/' cluster/pki/nodes/*/document-keys.json")
+        .ends_with(0);
+    assert_eq!(
+        read(&desk, CENTRE, "status --serial 101", 3)["validity"],
+        "not_valid"
+    );
+    let files = read(&desk, CENTRE, &format!("get {holder}"), 0);
+    assert_eq!(files["cards"][0]["signer_revoked"], true);
+    let refusal = run(&desk, CENTRE, &format!("deliver {waiting} --serial 201"), 3).out;
+    assert!(refusal.contains("no specimen card"), "{refusal}");
+    run(
+        &desk,
+        CENTRE,
+        &format!("spoil {waiting} --serial 201 --reason specimen"),
+        0,
+    );
+    for (specimen, cause) in [
+        (Some(true), "no specimen card"),
+        (None, "upgrade the worker"),
+    ] {
+        let lease = v1::CardCommand {
+            lease_seconds: 60,
+            signer: "1".repeat(16),
+            specimen,
+            ..requests::step(&waiting, v1::CardStep::Lease)
+        };
+        let refusal = format!("{:#}", office.review(lease).await.unwrap_err());
+        assert!(refusal.contains(cause), "{refusal}");
+    }
+
+    write_real_signer(&desk);
+    let real = "--signer real.pem --printer keys/printer.pem";
+    for (flags, cause) in [
+        ("--signer keys/ds.pem", "real cluster"),
+        ("--signer real.pem", "needs --csca and --printer"),
+        ("--signer real.pem --csca csca.pem", "needs --printer"),
+        (real, "needs --csca"),
+        (
+            format!("{real} --csca keys/csca.pem").as_str(),
+            "trusted CSCA",
+        ),
+    ] {
+        let refusal = run(&desk, CENTRE, &format!("produce --out real {flags}"), 2).out;
+        assert!(refusal.contains(cause), "{refusal}");
+    }
+    run(
+        &desk,
+        CENTRE,
+        &format!("produce --out real {real} --csca csca.pem"),
+        0,
+    );
+    run(&desk, CENTRE, &format!("deliver {waiting} --serial 202"), 0);
+    assert_eq!(
+        read(&desk, CENTRE, "status --serial 202", 0)["specimen"],
+        Value::Null
+    );
+    finish(cluster, desk).await;
+}
+
+/// Writes `csca.pem`, and `real.pem` with its key.
+fn write_real_signer(desk: &Desk) {
+    let write = |name: &str, pem: String| fs::write(desk.folder.join(name), pem).unwrap();
+    let mut root = rcgen::CertificateParams::default();
+    root.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0));
+    root.key_usages = vec![rcgen::KeyUsagePurpose::KeyCertSign];
+    let [root_key, key] = [(); 2].map(|()| rcgen::KeyPair::generate().unwrap());
+    let csca = rcgen::CertifiedIssuer::self_signed(root, root_key).unwrap();
+    let mut params = rcgen::CertificateParams::default();
+    params
+        .distinguished_name
+        .push(rcgen::DnType::CommonName, "signer");
+    params.key_usages = vec![rcgen::KeyUsagePurpose::DigitalSignature];
+    write("csca.pem", csca.pem());
+    write("real.pem", params.signed_by(&key, &csca).unwrap().pem());
+    write("real.key", key.serialize_pem());
+}
+
 fn revoke_listed_signers(desk: &Desk) {
     let write = |name: &str, pem: String| fs::write(desk.folder.join(name), pem).unwrap();
     let key = || rcgen::KeyPair::generate().unwrap();
@@ -210,7 +304,7 @@ async fn existing_cards_are_imported_checked_corrected_and_lost() {
     let pin = register(&desk, 1);
     let rows = [
         "15/04/2025;Lô Thị Ánh",
-        "20/08/2024;",
+        "20/08/2024;Lô Thị Ánh",
         "2025;",
         "16/04/2025;Vi Văn Khác",
     ];
@@ -234,7 +328,21 @@ async fn existing_cards_are_imported_checked_corrected_and_lost() {
     assert_eq!(import("old.csv.corrections.xlsx"), [0, 0, 0, 2]);
     assert_eq!(import("old.csv --remove --reason mistake"), [0, 2, 1, 1]);
     assert_eq!(import("old.csv"), [2, 0, 0, 2]);
+    let edited =
+        ["rejected.csv", "corrections.xlsx"].map(|it| desk.folder.join(format!("old.csv.{it}")));
+    for file in &edited {
+        fs::write(file, "edited").unwrap();
+    }
     assert_eq!(import("old.csv"), [0, 0, 2, 2]);
+    run(
+        &desk,
+        CENTRE,
+        "import old.csv --rejected old.csv.rejected.csv",
+        2,
+    );
+    for file in &edited {
+        assert_eq!(fs::read(file).unwrap(), b"edited");
+    }
     assert_eq!(status("15042025", 0), "valid");
     assert_eq!(status("15042025||Lô Văn Cha|Vi Thị Mẹ|", 0), "valid");
     assert_eq!(status("20082024", 3), "replaced");

@@ -109,6 +109,7 @@ pub(crate) fn tags(page: &Page, card: &v1::Card) -> Markup {
         }
         @if card.on_hold && state != State::Held { " " span.tag.warn { (page.t("cards.still_held")) } }
         @if card.imported { " " span.tag { (page.t("cards.imported")) } }
+        @if card.specimen { " " span.tag.warn { (page.t("cards.specimen")) } }
         @if card.signer_revoked { " " span.tag.bad { (page.t("cards.signer_revoked")) } }
         @if card.overdue { " " span.tag.bad { (page.t("cards.overdue")) } }
         @if active && card.outdated { " " span.tag.warn { (page.t("cards.outdated")) } }

@@ -123,6 +123,7 @@ fn judge(page: &Page, scan: &Scan, status: &v1::GetCardStatusResponse) -> Markup
     ];
     let content = html! {
         p { (page.t(why)) }
+        @if status.specimen { p { strong { (page.t("verdict.specimen")) } } }
         dl { @for (label, value) in facts { @if !value.is_empty() { div { dt { (page.t(label)) } dd { (value) } } } } }
     };
     banner(page, tone, heading, content)

@@ -285,6 +285,7 @@ fn new_file<V: View>(
         imported: false,
         has_dated_places: false,
         signer: None,
+        specimen: false,
     })
 }
 
@@ -338,16 +339,16 @@ fn advance<V: View>(
             });
             Approved
         }
-        (CardStep::Lease(seconds) | CardStep::LeaseFor(seconds, _), Approved | Printing) => {
+        (CardStep::Lease(seconds) | CardStep::LeaseFor(seconds, ..), Approved | Printing) => {
             require(
                 card.lease_until.is_none_or(|until| until <= work.time),
                 CardRule::Leased,
             )?;
             require(card.prints < Serial::PRINTS_MAX, CardRule::PrintsExhausted)?;
             card.prints += 1;
-            card.signer = match command.step {
-                CardStep::LeaseFor(_, signer) => Some(signer),
-                _ => None,
+            (card.signer, card.specimen) = match command.step {
+                CardStep::LeaseFor(_, signer, specimen) => (Some(signer), specimen == Some(true)),
+                _ => (None, false),
             };
             card.has_dated_places = work.has(Feature::DatedCardPlaces);
             card.lease_until = Some(Timestamp(

@@ -196,6 +196,8 @@ pub struct Card {
     /// The signer of the current serial, if its lease named one. Not part of the stable API.
     #[doc(hidden)]
     pub signer: Option<SignerId>,
+    /// The lease of the current serial named a specimen signer.
+    pub specimen: bool,
 }
 
 impl Card {

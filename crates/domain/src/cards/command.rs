@@ -81,9 +81,10 @@ pub enum CardStep {
     Import(Box<ExistingCard>),
     /// Removes the mistakenly imported card with this issue date.
     RemoveImport(CalendarDate),
-    /// Like [`Self::Lease`], and records who signs the new serial.
+    /// Like [`Self::Lease`], and records who signs the new serial and, if the worker says so,
+    /// whether that signer is a specimen.
     #[doc(hidden)]
-    LeaseFor(u32, SignerId),
+    LeaseFor(u32, SignerId, Option<bool>),
 }
 
 impl CardStep {
@@ -120,6 +121,7 @@ impl CardStep {
     pub(crate) fn feature_level(&self) -> FeatureLevel {
         let level = self.name().metadata().level;
         let is_newer = match self {
+            Self::LeaseFor(_, _, Some(_)) => return Feature::SpecimenCards.level(),
             Self::LeaseFor(..) => return Feature::CardSigners.level(),
             Self::RecordLateHits(_) => return Feature::LateHits.level(),
             Self::Capture(capture) => !capture.has_portrait(),

@@ -165,6 +165,8 @@ features! {
     FindingsFollowPerson: RELEASE_0_5, Enabled;
     /// A capture that the matcher had missed opens findings on files that were already screened.
     LateHits: RELEASE_0_5, Enabled;
+    /// A card records whether its signer is a specimen.
+    SpecimenCards: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -28,6 +28,7 @@ fn show(file: &File, serial: u64) -> Value {
     let status = match card.state() {
         _ if serial != card.serial => "SPOILED",
         CardState::Printing | CardState::Produced => "NEW",
+        CardState::Active if card.signer_revoked => "REVOKED",
         CardState::Active if card.expired => "EXPIRED",
         CardState::Active if !card.on_hold => "ACTIVE",
         CardState::Active | CardState::Held => "SUSPENDED",

@@ -15,6 +15,7 @@ use banyan_wire::person::{
 };
 use banyan_wire::v1::{self, ErrorDetail};
 
+use super::specimens;
 use super::viewer::Viewer;
 use crate::pipeline::access_log::Purpose;
 use crate::pipeline::access_log::{Access, Logged};
@@ -75,6 +76,7 @@ pub(crate) async fn get_cards(
     if cards.is_empty() && !in_area {
         return Err(viewer.outside_area());
     }
+    specimens::mark_barred(service, &mut cards).await?;
     let access = Access::new("GetCards", purpose, person.into_iter().collect());
     let response = |as_of| v1::GetCardsResponse { cards, more, as_of };
     service
@@ -254,9 +256,13 @@ pub(crate) async fn get_card_status(
         && let Some(serial) = serial.or(card.serial())
     {
         let in_area = viewer.may_see(&card)?;
-        let validity = viewer
+        let mut validity = viewer
             .reading
             .read(|view| view.card_validity(&card, serial, viewer.today))?;
+        status.specimen = card.specimen && card.serial() == Some(serial);
+        if specimens::is_barred(service, status.specimen).await? {
+            validity = CardValidity::NotValid;
+        }
         if validity == CardValidity::Valid {
             let (is_known, is_current) = viewer
                 .reading

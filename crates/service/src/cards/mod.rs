@@ -7,5 +7,6 @@ pub(crate) mod lookup;
 pub(crate) mod portrait;
 pub(crate) mod printable;
 pub(crate) mod queues;
+pub(crate) mod specimens;
 pub(crate) mod tasks;
 pub(crate) mod viewer;

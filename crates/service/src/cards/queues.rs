@@ -210,15 +210,17 @@ pub(crate) async fn list_cards(
         .await?;
     let viewer = Viewer::new(service, context, reading);
     let read = move || Ok((query.page(&viewer)?, viewer.reading));
-    let ((cards, cursor), reading) = service.read_apart(context, read).await?;
-    let records_signers = Feature::CardSigners.is_on(reading.read(|view| view.features())?);
+    let ((mut cards, cursor), reading) = service.read_apart(context, read).await?;
+    super::specimens::mark_barred(service, &mut cards).await?;
+    let features = reading.read(|view| view.features())?;
     let persons = cards.iter().map(|card| PersonId(card.person_id)).collect();
     let access = Access::new("ListCards", purpose, persons);
     let response = |as_of| v1::ListCardsResponse {
         cards,
         cursor,
         as_of,
-        records_signers,
+        records_signers: Feature::CardSigners.is_on(features),
+        records_specimens: Feature::SpecimenCards.is_on(features),
     };
     service.disclose(context, reading, access, response).await
 }

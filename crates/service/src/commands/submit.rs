@@ -25,7 +25,7 @@ use super::batch::{Batch, check, check_size, prepare, prepare_import};
 use super::derived_keys::stored_outcome;
 use super::quota::{Registration, is_charged};
 use super::{effects, strangers};
-use crate::cards::{images::require_images, printable};
+use crate::cards::{images::require_images, printable, specimens::require_real};
 use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
 use crate::operation::released_by;
@@ -49,6 +49,7 @@ pub(crate) async fn submit(
         None,
     )?;
     require_printable(service, prepared.envelope.get())?;
+    require_real(service, prepared.envelope.get()).await?;
     if prepared.dry_run {
         let view = service.view()?;
         let judged = judge(service, &view, prepared.envelope.get(), true)?;
@@ -110,9 +111,12 @@ pub(crate) async fn submit_batch(
     let units = service.units()?;
     let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
     for (prepared, submission) in prepared.zip(submissions) {
-        let text = prepared
+        let mut text = prepared
             .as_ref()
             .map_or(Ok(()), |it| require_printable(service, it.envelope.get()));
+        if let Ok(it) = &prepared {
+            text = text.and(require_real(service, it.envelope.get()).await);
+        }
         if let Err(detail) = &text
             && is_transient(detail)
         {
@@ -550,7 +554,7 @@ pub(crate) struct Judged {
 }
 
 /// Whether the command was accepted just now, and not on an earlier try.
-fn is_new(outcome: &Outcome) -> bool {
+pub(crate) fn is_new(outcome: &Outcome) -> bool {
     outcome.result.is_ok() && !outcome.replayed
 }
 

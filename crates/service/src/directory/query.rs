@@ -18,6 +18,7 @@ use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 use super::claims::{Claims, Rules, unsettled};
 use super::identity::{Identity, forbid, not_released};
 use super::usage::Used;
+use crate::cards::specimens;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::purposes::granted;
 use crate::pipeline::validation::Faults;
@@ -108,8 +109,11 @@ pub(crate) async fn query_person(
         fields.insert(*field);
     }
     if let Some(claim) = request.card {
-        let (validity, expires) =
+        let (mut validity, mut expires, is_specimen) =
             reading.read(|view| card(view, &person, claim.serial, issued, today))?;
+        if specimens::is_barred(service, is_specimen).await? {
+            (validity, expires) = (CardValidity::NotValid, None);
+        }
         (response.card, response.card_expires) = (validity.code(), expires.map(date_to_wire));
         access.released.push("card_status");
     }
@@ -143,14 +147,15 @@ fn claimed_numbers(
         .collect()
 }
 
-/// The status and expiry of the person's card with this serial and issue date, where given.
+/// The status and expiry of the person's card with this serial and issue date, where given, and
+/// whether it is a specimen that would otherwise be valid or expired.
 fn card(
     view: &ReadView,
     person: &PersonVersion,
     serial: u64,
     issued: Option<CalendarDate>,
     today: CalendarDate,
-) -> Result<(CardValidity, Option<CalendarDate>), ViewFault> {
+) -> Result<(CardValidity, Option<CalendarDate>, bool), ViewFault> {
     let serial = banyan_wire::cards::given(serial).map(Serial);
     let file = match (serial, issued) {
         (None, None) => view.delivered_card(person.person)?,
@@ -165,13 +170,15 @@ fn card(
         None => None,
     };
     Ok(match status {
-        None => (CardValidity::Unknown, None),
+        None => (CardValidity::Unknown, None, false),
         Some((validity @ (CardValidity::Valid | CardValidity::Expired), it)) => {
-            (validity, it.expires())
+            (validity, it.expires(), it.specimen)
         }
-        Some((validity @ (CardValidity::Unknown | CardValidity::Replaced), _)) => (validity, None),
+        Some((validity @ (CardValidity::Unknown | CardValidity::Replaced), _)) => {
+            (validity, None, false)
+        }
         // A hold would reveal that the person is in custody.
-        Some(_) => (CardValidity::NotValid, None),
+        Some(_) => (CardValidity::NotValid, None, false),
     })
 }
 

@@ -49,7 +49,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
             .map(CardStep::Capture),
         Step::Lease => Some(
             match gather.optional("signer", &command.signer, SignerId::parse) {
-                Some(signer) => CardStep::LeaseFor(command.lease_seconds, signer),
+                Some(signer) => CardStep::LeaseFor(command.lease_seconds, signer, command.specimen),
                 None => CardStep::Lease(command.lease_seconds),
             },
         ),
@@ -216,7 +216,13 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
             false,
         ),
         ("lease_seconds", command.lease_seconds != 0, lease, lease),
-        ("signer", !command.signer.is_empty(), lease, false),
+        (
+            "signer",
+            !command.signer.is_empty(),
+            lease,
+            lease && command.specimen.is_some(),
+        ),
+        ("specimen", command.specimen.is_some(), lease, false),
         (
             "digest",
             !command.digest.is_empty(),
@@ -258,7 +264,8 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
             message.lease_seconds = *seconds;
             Step::Lease
         }
-        CardStep::LeaseFor(seconds, signer) => {
+        CardStep::LeaseFor(seconds, signer, specimen) => {
+            message.specimen = *specimen;
             message.lease_seconds = *seconds;
             message.signer = signer.to_string();
             Step::Lease

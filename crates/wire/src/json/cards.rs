@@ -60,7 +60,10 @@ pub struct Card {
     /// The id of the document signer, if it was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signer: Option<String>,
-    /// Present if that signer is revoked, so that the card is not valid.
+    /// Present if a development CSCA issued that signer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub specimen: Option<bool>,
+    /// Present if the card is not valid: its signer is revoked, or a specimen in a real cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signer_revoked: Option<bool>,
     /// The file of the same person, possibly this one, whose biometric findings stop all of theirs.
@@ -159,6 +162,7 @@ impl Card {
             needs_holder_check: card.needs_holder_check,
             imported: given(card.imported),
             signer: given(card.signer.clone()),
+            specimen: given(card.specimen),
             signer_revoked: given(card.signer_revoked),
             stopped_by: given(card.stopped_by),
             stop_confirmed: given(card.stop_confirmed),
@@ -258,6 +262,9 @@ pub struct Status {
     /// Present if the name looks damaged by the scanner. Scan the card again.
     #[serde(skip_serializing_if = "Option::is_none")]
     scan_garbled: Option<bool>,
+    /// Present if the card is a specimen, which has no legal effect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    specimen: Option<bool>,
     as_of: Option<AsOf>,
 }
 
@@ -272,6 +279,7 @@ impl Status {
             holder_matches: (status.holder_matches || status.holder_differs)
                 .then_some(status.holder_matches),
             scan_garbled: status.scan_garbled.then_some(true),
+            specimen: given(status.specimen),
             as_of: status.as_of.as_ref().map(AsOf::of),
         }
     }

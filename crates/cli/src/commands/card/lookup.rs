@@ -11,6 +11,7 @@ use clap::{Args, value_parser};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::signers::is_specimen_cluster;
 use crate::commands::read::Read;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -194,6 +195,7 @@ pub(super) fn flagged_state(card: &cards::Card) -> String {
         (card.overdue, "overdue"),
         (card.expired, "expired"),
         (card.outdated, "outdated"),
+        (card.specimen.is_some(), "specimen"),
         (card.signer_revoked.is_some(), "signer revoked"),
         (card.imported.is_some(), "imported"),
         (card.still_held.is_some(), "hold not released"),
@@ -353,6 +355,9 @@ fn render(status: &v1::GetCardStatusResponse) -> (cards::Status, String, Exit) {
         ),
     };
     text.extend(expires.as_ref().map(|day| format!(" Expiry date: {day}.")));
+    if status.specimen {
+        text.push_str("\nSPECIMEN. The card has no legal effect.");
+    }
     if status.outdated {
         text.push_str("\nIts name, birth date or sex no longer matches the record.");
     }
@@ -414,6 +419,14 @@ pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, 
     } else {
         let status =
             read_status(global, &arguments.read, package.pin, package.serial, None).await?;
+        // The registry cannot recognise a specimen that was leased below feature level 5.
+        if package.specimen
+            && !status.specimen
+            && !is_specimen_cluster(&Session::open(global, Usual::Nobody)?).await?
+        {
+            let message = "the card is a specimen, which is never valid in a real cluster";
+            return Err(Failure::new(Exit::Rejected, message));
+        }
         let recorded = status.digest[..] == package.digest;
         if !recorded && !status.digest.is_empty() {
             return Err(Failure::new(

@@ -11,7 +11,7 @@ use banyan_domain::cards::LEASE_SECONDS_MAX;
 use banyan_issuance::{Options, Report, Worker, WorkerError};
 use clap::{Args, value_parser};
 
-use super::signers::{PinGuard, Token, signer_failure};
+use super::signers::{PinGuard, Token, is_specimen_cluster, signer_failure};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
@@ -29,7 +29,7 @@ pub(crate) struct Produce {
     /// The document signer's certificate, NAME.pem. Its key is NAME.key, or in an HSM
     #[arg(long, value_name = "FILE")]
     signer: PathBuf,
-    /// CSCA certificates in PEM format, to check the signer against
+    /// CSCA certificates in PEM format, to check the signer against; required for a real signer
     #[arg(long, value_name = "FILE")]
     csca: Option<PathBuf>,
     /// The CSCA's revocation list, read again before each batch; may be repeated
@@ -38,7 +38,8 @@ pub(crate) struct Produce {
     /// Also sign cards that expire after the signer's certificate
     #[arg(long)]
     allow_outliving_cards: bool,
-    /// The printer's certificate or public key. Adds chip keys, encrypted to it
+    /// The printer's certificate or public key. Chip keys are encrypted to it; required for a
+    /// real signer
     #[arg(long, value_name = "FILE")]
     printer: Option<PathBuf>,
     /// Code of the production office
@@ -75,18 +76,33 @@ fn open_signer(arguments: &Produce, token: Option<Pkcs11>) -> Result<Signer, Sig
     if arguments.allow_outliving_cards {
         signer.allow_outliving_cards();
     }
-    if let Some(csca) = &arguments.csca {
-        signer.require_trust(csca, &arguments.crl)?;
-        return Ok(signer);
-    }
-    // A CSCA beside the signer may be unrelated to it.
-    match signer.require_trust(&certificate.with_file_name("csca.pem"), &[]) {
-        Err(TrustError::Read { .. } | TrustError::Csca | TrustError::Untrusted) => {
-            note("The signer's chain was not checked. Pass --csca to check it.");
-        }
-        result => result?,
-    }
     Ok(signer)
+}
+
+/// Requires a trusted chain and, for a real signer, chip keys.
+fn check_signer(arguments: &Produce, signer: &mut Signer) -> Result<(), Failure> {
+    let flags = [
+        ("--csca", &arguments.csca),
+        ("--printer", &arguments.printer),
+    ];
+    let missing = flags.iter().filter(|it| it.1.is_none()).map(|it| it.0);
+    let missing = Vec::from_iter(missing).join(" and ");
+    if !signer.is_specimen() && !missing.is_empty() {
+        let advice = "--csca names the CSCA that issued the signer, and --printer the recipient of \
+                      the chip keys. No file was leased.";
+        return Err(Failure::usage(format!("a real signer needs {missing}")).with_advice(advice));
+    }
+    // `card new-signer` writes its CSCA beside the signer.
+    let beside = arguments.signer.with_file_name("csca.pem");
+    let csca = arguments.csca.as_ref().unwrap_or(&beside);
+    match signer.require_trust(csca, &arguments.crl) {
+        Ok(()) => Ok(()),
+        Err(error @ (TrustError::Csca | TrustError::Untrusted | TrustError::Read { .. })) => {
+            Err(Failure::because(Exit::Usage, &error)
+                .with_advice("Give --csca the CSCA that issued the signer. No file was leased."))
+        }
+        Err(error) => Err(signer_failure(&error.into(), Exit::Usage)),
+    }
 }
 
 pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit, Failure> {
@@ -99,13 +115,11 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
     let failure = |error| failure(error, &guard);
     let name = arguments.signer.file_stem().unwrap_or_default();
     let token = arguments.token.read(&name.to_string_lossy())?;
-    let signer = open_signer(arguments, token).map_err(|error| {
+    let mut signer = open_signer(arguments, token).map_err(|error| {
         guard.record(&error);
         signer_failure(&error, Exit::Usage)
     })?;
-    if arguments.printer.is_none() && !signer.is_specimen() {
-        note("Without --printer, cards get no keys for PACE or clone detection.");
-    }
+    check_signer(arguments, &mut signer)?;
     if arguments.dry_run {
         global.output().answer(&Report::default(), || {
             format!("Signer {} can sign. No file was leased.", signer.id())
@@ -120,6 +134,14 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
         lease_seconds: arguments.lease,
     };
     let session = Session::open(global, Usual::Nobody)?;
+    // The registry refuses these leases too, but only from feature level 5.
+    if signer.is_specimen() && !is_specimen_cluster(&session).await? {
+        return Err(
+            Failure::usage("this is a real cluster, and the signer is a specimen").with_advice(
+                "Give --signer a certificate from your own CSCA: see `banyan card request-signer`.",
+            ),
+        );
+    }
     let mut worker = Worker::open(session.client, signer, options)
         .map_err(failure)?
         .with_card_options(card_options);

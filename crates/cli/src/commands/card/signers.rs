@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use banyan_card::authority::{self, AuthorityError, KEY_ALGORITHMS};
 use banyan_card::{Pkcs11, SignerError};
+use banyan_document::KeySet;
+use banyan_wire::errors::Code;
+use banyan_wire::v1;
 use clap::{Args, builder::PossibleValuesParser};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,6 +16,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::output::note;
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct Token {
@@ -123,6 +127,19 @@ pub(super) fn signer_failure(error: &SignerError, exit: Exit) -> Failure {
     Failure::because(exit, error).with_advice(advice)
 }
 
+/// Whether the cluster's documents are specimens, so that its cards may be too.
+pub(super) async fn is_specimen_cluster(session: &Session) -> Result<bool, Failure> {
+    let (client, node) = (&session.client, session.node.as_deref());
+    match client
+        .get_document_keys(node, v1::GetDocumentKeysRequest {})
+        .await
+    {
+        Ok(keys) => Ok(KeySet::parse(&keys.answer.key_set).is_ok_and(|it| it.is_specimen())),
+        Err(error) if error.code() == Some(Code::DocumentKeyMissing) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
 fn authority_failure(error: AuthorityError) -> Failure {
     match error {
         AuthorityError::Key(error) => signer_failure(&error, Exit::Usage),
@@ -167,7 +184,10 @@ pub(super) fn new_signer(global: &Global, arguments: &NewSigner) -> Result<Exit,
         signer: &signer,
     };
     global.output().answer(&shape, || {
-        format!("Issued {signer:?} under {csca:?}. Its cards are marked SPECIMEN.")
+        format!(
+            "Issued {signer:?} under {csca:?}. Its cards are marked SPECIMEN, and only a \
+             local cluster accepts them."
+        )
     });
     Ok(Exit::Done)
 }

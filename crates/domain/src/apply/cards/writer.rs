@@ -57,6 +57,7 @@ impl<'a, V: View> Writer<'a, V> {
             .lease_until
             .filter(|_| card.state == CardState::Printing);
         card.signer = card.signer.filter(|_| card.serial().is_some());
+        card.specimen &= card.serial().is_some();
         card.digest = card.digest.filter(|_| card.serial().is_some());
         card.checks
             .holder_until

@@ -13,7 +13,7 @@ pub(super) fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejec
 }
 
 pub(super) fn lease(id: u64) -> CardStep {
-    CardStep::LeaseFor(60, SignerId(id))
+    CardStep::LeaseFor(60, SignerId(id), None)
 }
 
 #[test]
@@ -37,6 +37,21 @@ fn a_revoked_signers_card_is_neither_produced_nor_delivered() {
     assert_eq!(registry.step(lease(1)), Err(CardRule::SignerRevoked));
     registry.steps(&[lease(3), Produce([3; 32]), Deliver]);
     assert_eq!(registry.card(1).signer, Some(SignerId(3)));
+}
+
+#[test]
+fn a_serial_is_marked_as_a_specimen_from_level_5() {
+    let specimen = || CardStep::LeaseFor(60, SignerId(1), Some(true));
+    let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+    registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+    registry.step_as(centre(), None, specimen()).unwrap_err();
+
+    let mut registry = Registry::new();
+    registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+    registry.steps(&[specimen(), CardStep::Produce([1; 32])]);
+    assert!(registry.card(1).specimen);
+    registry.steps(&[CardStep::Spoil]);
+    assert!(!registry.card(1).specimen);
 }
 
 #[test]

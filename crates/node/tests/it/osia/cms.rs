@@ -226,6 +226,8 @@ impl Office<'_> {
         let step = |name| step(&self.pin, name);
         let lease = v1::CardCommand {
             lease_seconds: 60,
+            signer: "1".repeat(16),
+            specimen: Some(false),
             ..step(CardStep::Lease)
         };
         let mut registry = self.cluster.centre(self.osia.node).await;
