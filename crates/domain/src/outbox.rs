@@ -7,8 +7,8 @@ pub use tracking::Tracking;
 use crate::directory::{DirectoryKey, DirectoryValue};
 use crate::values::codes::coded;
 use crate::{
-    Accepted, Actor, Command, CommandName, Envelope, Finding, IdempotencyKey, Office, Outcome,
-    PersonId, PersonVersion, Principal, Rejection, StoredOutcome, Timestamp, Verdict, View,
+    Actor, AreaCode, Command, CommandName, Envelope, IdempotencyKey, Office, Outcome, PersonId,
+    PersonVersion, Principal, Rejection, Role, StoredOutcome, Timestamp, UnitsOn, Verdict, View,
     ViewFault,
 };
 
@@ -22,7 +22,7 @@ coded! {
         Withdrawn = 2 "the queued command was withdrawn",
         /// The leader refused it for another reason.
         Refused = 3 "the queued command needs review: the centre refused it",
-        /// The birth matches a record that the officer has not seen.
+        /// The birth matches a record that no officer has ruled out.
         ProbableDuplicate = 4 "the queued birth needs review: the child may already be registered",
     }
 }
@@ -45,7 +45,7 @@ pub struct Queued {
     pub attempt: u32,
     /// Why it must not be executed.
     pub hold: Option<Hold>,
-    /// The probable duplicates that an officer saw at intake or dismissed later.
+    /// The probable duplicates that an officer has ruled out.
     pub seen: Vec<PersonId>,
 }
 
@@ -207,11 +207,11 @@ pub(crate) fn read(view: &impl View, key: &DirectoryKey) -> Result<Option<Receip
     })
 }
 
-/// The probable duplicates that an outcome reports, for [`Queued::seen`].
+/// Whether an actor may see the items that were taken in for `area`.
 #[must_use]
-pub fn duplicates(outcome: &Outcome) -> Vec<PersonId> {
-    let made = outcome.result.iter().filter_map(Accepted::version);
-    made.flat_map(|it| &it.findings)
-        .filter_map(Finding::duplicate)
-        .collect()
+pub fn sees(units: UnitsOn<'_>, actor: &Actor, area: AreaCode) -> bool {
+    match actor.role.area() {
+        Some(own) => own == area || units.is_within(area, own),
+        None => matches!(actor.role, Role::Centre | Role::Operator),
+    }
 }

@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 
 use super::form_key;
+use super::plausibility::{PREGNANCY_DAYS_MIN, TWIN_DAYS_MAX};
 use super::work::{Work, history};
 use crate::indexes::Term;
 use crate::indexes::book::{book_year_of, in_book};
 use crate::internal::{Area, Feature, book_year};
+use crate::limits::NAMED_BY_MAX;
 use crate::policy::is_at_home;
 use crate::{
-    AreaCode, FormKey, Locality, PersonData, PersonId, PersonName, PersonVersion, Place,
-    RelatedPerson, VersionNumber, View, ViewFault, fold,
+    AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, PersonData, PersonId,
+    PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Timestamp, VersionNumber,
+    View, ViewFault, fold,
 };
 
 /// Records read for one document number, which every province may have used.
@@ -19,6 +22,7 @@ const DOCUMENTS_MAX: usize = 128;
 const NAMESAKES_MAX: usize = 8;
 /// Probable duplicates that one registration flags.
 const CANDIDATES_MAX: usize = 3;
+const DAY_MS: i64 = 86_400_000;
 
 /// The person already registered from the command's document, which describes `data` (ADR 0017).
 pub(super) fn of_document<V: View>(
@@ -83,7 +87,117 @@ pub(super) fn of_person<V: View>(
     if new.is_test() {
         return Ok(Vec::new());
     }
-    matching(work, &new.data, &[])
+    let mut found = matching(work, &new.data, &[])?;
+    if matches!(
+        work.envelope.command,
+        Command::RegisterBirth(_) | Command::BirthWithPin(..)
+    ) {
+        add_similar(
+            &mut found,
+            &children_of_mother(work, &new.data)?,
+            &new.data,
+            &[],
+        );
+    }
+    Ok(found)
+}
+
+/// The records for which a queued birth is held, other than those in `except`.
+///
+/// Unlike [`of_person`], this also finds a similar birth date by the mother's name. That takes
+/// a look-up for each date, which would slow down every direct registration.
+pub(super) fn of_queued_birth<V: View>(
+    work: &Work<'_, V>,
+    new: &PersonData,
+    except: &[PersonId],
+) -> Result<Vec<PersonId>, ViewFault> {
+    let mut others = children_of_mother(work, new)?;
+    if work.has(Feature::SimilarBirthDates)
+        && let (Some(mother), Some(born)) = (&new.mother, new.birth_date.day())
+    {
+        for term in Term::of_births(&new.name, &mother.name, &mistyped_dates(born)) {
+            for person in work.by_term(&term, NAMESAKES_MAX)? {
+                others.push(work.record(person)?);
+            }
+        }
+    }
+    let mut found = matching(work, new, except)?;
+    add_similar(&mut found, &others, new, except);
+    Ok(found)
+}
+
+/// The records that the mother's PIN leads to: her linked children, and those that only name her.
+pub(super) fn children_of_mother<V: View>(
+    work: &Work<'_, V>,
+    data: &PersonData,
+) -> Result<Vec<PersonVersion>, ViewFault> {
+    let pin = data.mother.as_ref().and_then(|it| it.pin);
+    let Some(pin) = pin.filter(|_| work.has(Feature::SimilarBirthDates)) else {
+        return Ok(Vec::new());
+    };
+    let mut persons = work.by_term(&Term::of_named(pin), NAMED_BY_MAX)?;
+    if let Some(mother) = work.person(&pin)? {
+        let children = mother
+            .links
+            .iter()
+            .filter(|it| it.tie == RelationshipRole::Child);
+        persons.extend(children.map(|it| it.person));
+    }
+    persons.into_iter().map(|it| work.record(it)).collect()
+}
+
+/// Adds those of `others` that have the newborn's name and mother, and a similar birth date.
+fn add_similar(
+    found: &mut Vec<PersonId>,
+    others: &[PersonVersion],
+    new: &PersonData,
+    except: &[PersonId],
+) {
+    for other in others {
+        let person = other.merged_into().unwrap_or(other.person);
+        if found.len() < CANDIDATES_MAX
+            && other.data.name.folded() == new.name.folded()
+            && other.data.mother.is_some()
+            && are_similar(other.data.birth_date, new.birth_date)
+            && !are_distinct(&other.data, new)
+            && !other.is_voided()
+            && !other.is_test()
+            && !except.contains(&person)
+            && !found.contains(&person)
+        {
+            found.push(person);
+        }
+    }
+}
+
+/// Whether two birth dates are too close for two pregnancies, or one typing error apart.
+fn are_similar(one: BirthDate, other: BirthDate) -> bool {
+    let (Some(one), Some(other)) = (one.day(), other.day()) else {
+        return one.year() == other.year();
+    };
+    one.max(other) < one.min(other).days_later(PREGNANCY_DAYS_MIN)
+        || mistyped_dates(one).contains(&other)
+}
+
+/// The dates within a week, ten days, a month or a year away, and with day and month exchanged.
+fn mistyped_dates(date: CalendarDate) -> Vec<CalendarDate> {
+    let (year, month, day) = (date.year(), date.month(), date.day());
+    let midnight = date.midnight_in_viet_nam().get();
+    let offsets = (1..=i64::from(TWIN_DAYS_MAX))
+        .chain([10])
+        .flat_map(|it| [-it, it]);
+    let near = offsets.map(|it| CalendarDate::in_viet_nam(Timestamp(midnight + it * DAY_MS)));
+    let parts = [
+        (year, month - 1, day),
+        (year, month + 1, day),
+        (year - 1, month, day),
+        (year + 1, month, day),
+        (year, day, month),
+    ];
+    let valid = parts
+        .into_iter()
+        .filter_map(|(year, month, day)| CalendarDate::new(year, month, day).ok());
+    near.chain(valid).collect()
 }
 
 /// The records that probably describe the same person as `new`, other than those in `except`.

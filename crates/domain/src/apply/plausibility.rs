@@ -13,8 +13,8 @@ const PARENT_YEARS_MIN: u16 = 13;
 const MOTHER_YEARS_MAX: u16 = 60;
 const FATHER_YEARS_MAX: u16 = 90;
 /// Births at most this far apart are one multiple birth.
-const TWIN_DAYS_MAX: u16 = 7;
-const PREGNANCY_DAYS_MIN: u16 = 180;
+pub(super) const TWIN_DAYS_MAX: u16 = 7;
+pub(super) const PREGNANCY_DAYS_MIN: u16 = 180;
 
 /// The findings of a new version: those that its data show, and earlier ones that still hold.
 pub(super) fn of(before: Option<&PersonVersion>, version: &PersonVersion) -> Vec<Finding> {

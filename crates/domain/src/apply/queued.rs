@@ -287,10 +287,11 @@ pub(super) fn check_conflicts<V: View>(
         }) => position.index,
         _ => 0,
     };
-    // The office knew its replica, and what its own node had taken in before.
+    // The officer knew the replica, and may have known what the same node had taken in before.
     let is_unseen = |from: &Provenance, intake: Option<Timestamp>| {
         let is_own = from.actor.node() == queued.officer.node()
-            && intake.unwrap_or(from.time) <= work.received();
+            && intake.unwrap_or(from.time) <= work.received()
+            && could_see(work, queued, from, intake.is_some());
         from.time > queued.replica_time && from.position.index > reviewed && !is_own
     };
     let mut conflicts = false;
@@ -311,8 +312,15 @@ pub(super) fn check_conflicts<V: View>(
             }
         }
     } else {
+        // After a merge, a stay may replace one in a record that the officer never looked at.
+        let is_merge = |a: &PersonVersion, b: &PersonVersion| {
+            work.has(Feature::UnseenByOfficer)
+                && matches!(queued.command, Command::RegisterStay(_))
+                && !a.all_records().eq(b.all_records())
+        };
         conflicts = history(work.view, current.person)?.windows(2).any(|pair| {
-            is_unseen(&pair[0].provenance, pair[0].intake) && differs(&pair[0], &pair[1])
+            let (new, old) = (&pair[0], &pair[1]);
+            is_unseen(&new.provenance, new.intake) && (differs(new, old) || is_merge(new, old))
         });
     }
     let current = current.version;
@@ -323,6 +331,20 @@ pub(super) fn check_conflicts<V: View>(
     })
 }
 
+/// Whether the officer could know of a change that their node had admitted but not yet applied:
+/// they made it, or it was in their list of the outbox. A direct write is in no list.
+fn could_see<V: View>(
+    work: &Work<'_, V>,
+    queued: &Queued,
+    change: &Provenance,
+    was_queued: bool,
+) -> bool {
+    let area = change.actor.role.area().filter(|_| was_queued);
+    !work.has(Feature::UnseenByOfficer)
+        || change.actor.principal == queued.officer.principal
+        || area.is_some_and(|it| outbox::sees(work.units, &queued.officer, it))
+}
+
 fn unseen_duplicates<V: View>(
     work: &Work<'_, V>,
     queued: &Queued,
@@ -331,7 +353,7 @@ fn unseen_duplicates<V: View>(
         Command::RegisterBirth(it) | Command::BirthWithPin(it, _)
             if !it.birth_registration_place.is_of_tests() =>
         {
-            earlier_record::matching(work, &birth::record(it), &queued.seen)
+            earlier_record::of_queued_birth(work, &birth::record(it), &queued.seen)
         }
         _ => Ok(Vec::new()),
     }

@@ -153,13 +153,22 @@ fn void<V: View>(
     }
     terms.sort_unstable();
     terms.dedup();
+    let mut namesakes = Vec::new();
     for term in terms {
         for person in work.by_term(&term, NAMED_BY_MAX)? {
-            let person = work.record(person)?.merged_into().unwrap_or(person);
-            if person != current.person {
-                let flags = &mut others.of(work, person)?.findings;
-                flags.retain(|flag| flag.duplicate() != Some(current.person));
-            }
+            namesakes.push(work.record(person)?.merged_into().unwrap_or(person));
+        }
+    }
+    for sibling in earlier_record::children_of_mother(work, &current.data)? {
+        let mut flags = sibling.findings.iter();
+        if flags.any(|flag| flag.duplicate() == Some(current.person)) {
+            namesakes.push(sibling.merged_into().unwrap_or(sibling.person));
+        }
+    }
+    for person in namesakes {
+        if person != current.person {
+            let flags = &mut others.of(work, person)?.findings;
+            flags.retain(|flag| flag.duplicate() != Some(current.person));
         }
     }
     let mut households = Households::default();

@@ -64,6 +64,20 @@ impl Term {
         Self(hash(&[&name, &born, &ward.to_string()]))
     }
 
+    /// The terms that [`Self::of_identity`] would give with this mother and other birth dates.
+    pub(crate) fn of_births(
+        name: &PersonName,
+        mother: &PersonName,
+        dates: &[crate::CalendarDate],
+    ) -> Vec<Self> {
+        let (name, mother) = (name.folded(), mother.folded());
+        let born = dates
+            .iter()
+            .map(|it| crate::BirthDate::Full(*it).to_string());
+        born.map(|born| Self(hash(&[&name, &born, &mother])))
+            .collect()
+    }
+
     /// The terms that feature level 3 adds for a version: the relatives and the head whom it names
     /// but is not linked to, the household that it heads, and the import that made the record.
     #[must_use]

@@ -158,6 +158,10 @@ features! {
     WaitingKeepsNumber: RELEASE_0_5, Migration;
     /// A purpose can set how old the data behind its answers may be.
     PurposeStaleness: RELEASE_0_5, Enabled;
+    /// A queued command conflicts with its own node's changes that its officer could not see.
+    UnseenByOfficer: RELEASE_0_5, Enabled;
+    /// A birth is compared with its mother's children of the same name and a similar birth date.
+    SimilarBirthDates: RELEASE_0_5, Enabled;
     /// The state counts the records that each kind of repair has changed.
     RepairCounts: RELEASE_0_5, Enabled;
     /// A confirmed duplicate or mismatch stops all of a person's card files, also in production.

@@ -4,19 +4,31 @@ use banyan_domain::limits::KEYS_STORED_MAX;
 use banyan_domain::outbox::{self, Hold, Queued, Receipt, Tracking};
 use banyan_domain::policy::authorise;
 use banyan_domain::{
-    AbsenceCase, AnnulDeath, Command, Counters, Duplicate, DuplicateStep, Envelope, FeatureLevel,
-    IdempotencyKey, Mutation, NotifyStay, Outcome, PersonId, Pin, Reason, RegisterBirth,
-    RegisterStay, Rejection, Sex, Timestamp, VersionNumber, View as _, prefetch_keys,
+    AbsenceCase, AnnulDeath, CalendarDate, Command, Counters, Duplicate, DuplicateStep, Envelope,
+    FeatureLevel, Finding, IdempotencyKey, Mutation, NotifyStay, Outcome, PersonId, Pin, Reason,
+    RegisterBirth, RegisterStay, Rejection, RelatedPerson, Sex, Timestamp, VersionNumber,
+    View as _, VoidRecord, VoidStep, prefetch_keys,
 };
 use proptest::prelude::*;
 
 use crate::fixtures::{
-    NOON, actor, birth_of, centre, death_of, envelope, key, made, named, person, province,
+    NOON, actor, birth_of, centre, day, death_of, envelope, key, made, named, person, province,
     registrar, registration, today, units,
 };
 use crate::story::Registry;
+use crate::words::place;
 
 const DAY: i64 = 86_400_000;
+
+const HOME: &str = "16663";
+const HOST: &str = "16666";
+
+#[derive(Clone, Copy, PartialEq)]
+enum Entry {
+    Residence,
+    Absence,
+    Notice,
+}
 
 /// A registry with one resident of province 40.
 struct Office {
@@ -27,7 +39,11 @@ struct Office {
 
 impl Office {
     fn new() -> Self {
-        let mut registry = Registry::default();
+        Self::at(FeatureLevel::LATEST)
+    }
+
+    fn at(level: FeatureLevel) -> Self {
+        let mut registry = Registry::at(level);
         let mut data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
         data.permanent_residence = province("40");
         registry.advance();
@@ -83,6 +99,58 @@ impl Office {
         }
     }
 
+    fn merge(&mut self, kept: Pin, closed: Pin) {
+        for (number, step, by) in [
+            (5, DuplicateStep::Report, "one"),
+            (6, DuplicateStep::Merge, "two"),
+        ] {
+            let view = &self.registry.view;
+            let version = |pin| {
+                let person = view.person_by_pin(&pin).unwrap().unwrap();
+                view.version(person).unwrap().unwrap().version
+            };
+            let pair = Duplicate {
+                step,
+                pin: kept,
+                other: closed.into(),
+                expected: Some([kept, closed].map(version)),
+                reason: reason(),
+                take: Vec::new(),
+                keep: Vec::new(),
+            };
+            self.accepts(&Envelope {
+                actor: actor(by, centre().role),
+                ..envelope(number, 0, Command::Duplicate(pair.into()))
+            });
+        }
+    }
+
+    /// Switches to a resident of [`HOME`] who is absent to [`HOST`], so both may enter a stay.
+    fn with_two_wards(mut self) -> Self {
+        let mut data = person("Lò Văn Sơn", "1991", Sex::Male, &province("40"));
+        data.permanent_residence = place(&format!("40/412/{HOME}"));
+        self.pin = made(&self.accepts(&registration(98, 8, data))).pin.unwrap();
+        self.accepts(&self.at_host(97, "40", Entry::Absence));
+        self
+    }
+
+    /// An entry for a house in [`HOST`] that differs with each `number`.
+    fn at_host(&self, number: u64, area: &str, entry: Entry) -> Envelope {
+        let house = place(&format!("40/412/{HOST}/Số {number}"));
+        let mut command = match entry {
+            Entry::Residence => self.stay(number, "40", None),
+            Entry::Absence => self.stay(number, "40", Some(AbsenceCase::Measure)),
+            Entry::Notice => self.notice(),
+        }
+        .command;
+        match &mut command {
+            Command::RegisterStay(it) => it.place = house,
+            Command::NotifyStay(it) => it.place = house,
+            _ => unreachable!(),
+        }
+        request(number, area, command)
+    }
+
     fn notice(&self) -> Envelope {
         let notice = NotifyStay {
             pin: self.pin,
@@ -133,6 +201,19 @@ fn birth(number: u64, area: &str, name: &str) -> Envelope {
         ..birth_of(child, today())
     };
     request(number, area, Command::RegisterBirth(birth.into()))
+}
+
+fn child(number: u64, name: &str, born: CalendarDate, mother: RelatedPerson) -> Envelope {
+    let birth = RegisterBirth {
+        mother: Some(mother),
+        ..birth_of(person(name, "2026", Sex::Female, &province("40")), born)
+    };
+    request(number, "40", Command::RegisterBirth(birth.into()))
+}
+
+fn duplicates(outcome: &Outcome) -> Vec<PersonId> {
+    let findings = made(outcome).findings.iter();
+    findings.filter_map(Finding::duplicate).collect()
 }
 
 fn queued_with(direct: &Envelope, change: impl FnOnce(&mut Queued)) -> Envelope {
@@ -334,35 +415,160 @@ fn a_birth_from_two_provinces_gets_one_pin_but_twins_get_two() {
         assert_eq!(it.receipt(&again).unwrap().candidates, [first.person]);
     }
     let dismissed = it.accepts(&it.retry(&again, 3, &[first.person]));
-    assert_eq!(outbox::duplicates(&dismissed), [first.person]);
+    assert_eq!(duplicates(&dismissed), [first.person]);
 
     // The officer was wrong. After the merge, the tracking number leads to the kept record.
-    for (number, step, by) in [
-        (5, DuplicateStep::Report, "one"),
-        (6, DuplicateStep::Merge, "two"),
-    ] {
-        let version = |person| it.registry.view.version(person).unwrap().unwrap().version;
-        let pair = Duplicate {
-            step,
-            pin: first.pin.unwrap(),
-            other: made(&dismissed).pin.unwrap().into(),
-            expected: Some([first.person, made(&dismissed).person].map(version)),
-            reason: reason(),
-            take: Vec::new(),
-            keep: Vec::new(),
-        };
-        let actor = actor(by, centre().role);
-        it.accepts(&Envelope {
-            actor,
-            ..envelope(number, 0, Command::Duplicate(pair.into()))
-        });
-    }
+    it.merge(first.pin.unwrap(), made(&dismissed).pin.unwrap());
     let kept = it
         .receipt(&again)
         .unwrap()
         .person(&it.registry.view)
         .unwrap();
     assert_eq!(kept.unwrap().pin, first.pin);
+}
+
+#[test]
+fn a_birth_with_a_similar_date_is_held_but_twins_and_later_siblings_are_not() {
+    const NAME: &str = "Lê Thị Thúy";
+    let (hold, unregistered) = (Hold::ProbableDuplicate, Pin::parse("040190000001").ok());
+    let own = Some(Office::new().pin);
+    for pins in [
+        [own, own],
+        [own, None],
+        [None, own],
+        [None, None],
+        [unregistered; 2],
+    ] {
+        let [known, given] = pins.map(|pin| named("Trần Thị Lan", pin));
+        let mut it = Office::new();
+        it.accepts(&child(1, NAME, day("2025-03-04"), known.clone()));
+        for (number, name, born) in [
+            (2, "Lê Thị Thủy", "2025-03-05"),
+            (3, "Lê Thị Mai", "2025-03-04"),
+            (4, NAME, "2026-06-20"),
+        ] {
+            let sibling = child(number, name, day(born), given.clone());
+            assert!(duplicates(&it.accepts(&queued(&sibling))).is_empty());
+        }
+        for born in ["2025-03-05", "2025-02-26", "2025-04-03", "2026-03-04"] {
+            let mut it = Office::new();
+            let first = it.accepts(&child(1, NAME, day("2025-03-04"), known.clone()));
+            let first = made(&first).person;
+            let again = child(5, NAME, day(born), given.clone());
+            assert_eq!(it.rejects(&queued(&again)), Rejection::Held { hold });
+            assert_eq!(it.receipt(&again).unwrap().candidates, [first]);
+            it.accepts(&it.retry(&again, 2, &[first]));
+        }
+    }
+}
+
+#[test]
+fn a_direct_birth_with_a_similar_date_is_flagged_until_the_other_record_is_voided() {
+    for level in [FeatureLevel::RELEASE_0_4, FeatureLevel::LATEST] {
+        let mut it = Office::at(level);
+        let mother = named("Trần Thị Lan", Some(it.pin));
+        let [first, second] = [(1, "2025-03-04"), (2, "2025-04-12")].map(|(number, born)| {
+            it.accepts(&child(number, "Lê Thị Thúy", day(born), mother.clone()))
+        });
+        let is_flagged = duplicates(&second) == [made(&first).person];
+        assert_eq!(is_flagged, level == FeatureLevel::LATEST);
+        for (number, step) in [(3, VoidStep::Request), (4, VoidStep::Confirm)] {
+            let void = VoidRecord {
+                step,
+                whose: made(&first).pin.unwrap().into(),
+                import: None,
+                reason: reason(),
+            };
+            it.accepts(&envelope(number, 0, Command::VoidRecord(void.into())));
+        }
+        let second = it.registry.view.version(made(&second).person);
+        assert_eq!(second.unwrap().unwrap().possible_duplicate(), None);
+    }
+}
+
+/// Offices of one node queue entries about one person, which arrive in any order.
+#[test]
+fn no_item_is_accepted_over_one_that_its_officer_could_not_see() {
+    use Entry::{Absence, Notice, Residence};
+    // Each area, the areas whose items it sees, and what it may enter.
+    const OFFICES: [(&str, &[&str], &[Entry]); 3] = [
+        (HOME, &[HOME], &[Residence, Absence]),
+        (HOST, &[HOST], &[Residence, Notice]),
+        ("40", &[HOME, HOST, "40"], &[Residence, Absence, Notice]),
+    ];
+    let (mut held, mut followed) = (0, 0);
+    for seed in 0..200_u64 {
+        let mut draws = blake3::Hasher::new()
+            .update(&seed.to_le_bytes())
+            .finalize_xof();
+        let mut below = |bound: usize| {
+            let mut byte = [0];
+            draws.fill(&mut byte);
+            usize::from(byte[0]) % bound
+        };
+        let mut it = Office::new().with_two_wards();
+        it.now.0 += DAY;
+        let mut waiting = Vec::from_iter(1..=6_u8);
+        let mut accepted: Vec<(u8, &str, Entry)> = Vec::new();
+        while !waiting.is_empty() {
+            let intake = waiting.remove(below(waiting.len()));
+            let (area, sees, entries) = OFFICES[below(OFFICES.len())];
+            let entry = entries[below(entries.len())];
+            let direct = it.at_host(intake.into(), area, entry);
+            let sent = queued_with(&direct, |it| it.intake.0 += i64::from(intake));
+            let earlier = Vec::from_iter(accepted.iter().filter(|it| it.2 == entry));
+            let saw_all = earlier
+                .iter()
+                .all(|it| it.0 < intake && sees.contains(&it.1));
+            match it.send(&sent).result {
+                Ok(_) if saw_all => {
+                    followed += earlier.len();
+                    accepted.push((intake, area, entry));
+                }
+                Err(Rejection::VersionConflict { .. }) if !saw_all => held += 1,
+                other => panic!("seed {seed}, item {intake}: {other:?}"),
+            }
+        }
+    }
+    assert!(held > 0 && followed > 0);
+}
+
+#[test]
+fn from_level_5_an_unseen_change_through_the_same_node_needs_review() {
+    for level in [FeatureLevel::RELEASE_0_4, FeatureLevel::LATEST] {
+        // Another ward's item, and a direct write that had not reached the replica.
+        for (area, is_queued) in [(HOST, true), ("40", false)] {
+            let mut it = Office::at(level).with_two_wards();
+            it.now.0 += DAY;
+            let first = it.at_host(1, HOME, Entry::Residence);
+            it.accepts(&if is_queued { queued(&first) } else { first });
+            let second = it.at_host(2, area, Entry::Residence);
+            let result = it
+                .send(&queued_with(&second, |it| it.intake.0 += DAY))
+                .result;
+            let conflicts = matches!(result, Err(Rejection::VersionConflict { .. }));
+            assert_eq!(conflicts, level == FeatureLevel::LATEST, "{result:?}");
+            it.accepts(&it.retry(&second, 2, &[]));
+        }
+    }
+}
+
+#[test]
+fn a_stay_replaces_that_of_a_merged_record_only_after_review() {
+    let mut it = Office::new();
+    it.accepts(&it.stay(1, "79", None));
+    let mut data = person("Trần Thị Lan", "1990", Sex::Female, &province("40"));
+    data.permanent_residence = province("40");
+    let kept = it.pin;
+    it.pin = made(&it.accepts(&registration(2, 8, data))).pin.unwrap();
+    it.now.0 += DAY;
+    it.merge(kept, it.pin);
+    let direct = it.stay(3, "01", None);
+    assert!(matches!(
+        it.rejects(&queued(&direct)),
+        Rejection::VersionConflict { .. }
+    ));
+    it.accepts(&it.retry(&direct, 2, &[]));
 }
 
 #[test]
