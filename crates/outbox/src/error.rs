@@ -34,6 +34,10 @@ pub enum Refusal {
     KeyReused,
     #[error("the same document or event is already waiting as {0}")]
     AlreadyWaiting(Tracking),
+    #[error(
+        "a conflicting entry of another office is waiting; enter this one when the link is back"
+    )]
+    WaitingElsewhere,
     #[error("the outbox has reached its limit of {0} open items")]
     Full(usize),
     #[error("this node's outbox has no item with this tracking number")]
@@ -59,6 +63,9 @@ impl From<Refusal> for ErrorDetail {
             Refusal::KeyReused => detail(Code::IdempotencyKeyReused),
             Refusal::AlreadyWaiting(other) => {
                 detail(Code::NotQueueable).because("outbox.already_waiting", &[&other])
+            }
+            Refusal::WaitingElsewhere => {
+                detail(Code::NotQueueable).because("outbox.waiting_elsewhere", &[])
             }
             Refusal::Full(_) => detail(Code::OutboxFull),
             Refusal::NotFound => detail(Code::OutboxItemNotFound),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::indexes::Term;
 use banyan_domain::internal::book_year;
 use banyan_domain::outbox::Tracking;
-use banyan_domain::{AreaCode, CalendarDate, Command, PersonRef, Timestamp};
+use banyan_domain::{AreaCode, CalendarDate, Command, PersonRef, Pin, Timestamp};
 use banyan_wire::v1::{OutboxState, OutboxStatus};
 
 use crate::Item;
@@ -40,14 +40,25 @@ impl Event {
     }
 }
 
+/// A person, and whether the stay is an absence. A record holds one stay of each kind.
+type Stay = (Pin, bool);
+
+fn stay_of(item: &Item) -> Option<Stay> {
+    match &item.envelope.command {
+        Command::RegisterStay(it) => Some((it.pin, it.absence.is_some())),
+        _ => None,
+    }
+}
+
 pub(crate) struct Entry {
     pub(crate) state: OutboxState,
     pub(crate) area: AreaCode,
     pub(crate) needs_quota: bool,
-    tracking: Tracking,
+    pub(crate) tracking: Tracking,
     intake: Timestamp,
     /// Set while the item waits.
     event: Option<Box<Event>>,
+    stay: Option<Stay>,
 }
 
 /// The open items of one area.
@@ -61,7 +72,9 @@ struct Open {
 pub(crate) struct Index {
     entries: BTreeMap<u64, Entry>,
     sequences: BTreeMap<Tracking, u64>,
-    events: BTreeMap<Event, Tracking>,
+    events: BTreeMap<Event, u64>,
+    /// The waiting stays, with their sequence numbers.
+    stays: BTreeSet<(Stay, u64)>,
     areas: BTreeMap<AreaCode, Open>,
     pending: BTreeSet<u64>,
     last: u64,
@@ -78,12 +91,14 @@ impl Index {
             tracking,
             intake: item.queued.intake,
             event: None,
+            stay: stay_of(item),
         };
         let open = self.areas.entry(entry.area).or_default();
         if entry.state == OutboxState::Waiting {
             open.waiting.insert((entry.intake, sequence));
             let event = Event::of(item);
-            self.events.insert(event.clone(), tracking);
+            self.events.insert(event.clone(), sequence);
+            self.stays.extend(entry.stay.map(|it| (it, sequence)));
             entry.event = Some(Box::new(event));
         } else if entry.state == OutboxState::NeedsReview {
             open.needs_review.insert(sequence);
@@ -105,6 +120,9 @@ impl Index {
         if let Some(event) = entry.event {
             self.events.remove(&event);
         }
+        if let Some(stay) = entry.stay {
+            self.stays.remove(&(stay, sequence));
+        }
         if let Some(open) = self.areas.get_mut(&entry.area) {
             open.waiting.remove(&(entry.intake, sequence));
             open.needs_review.remove(&sequence);
@@ -120,8 +138,15 @@ impl Index {
     }
 
     /// The waiting item that records the same event as `item`.
-    pub(crate) fn same_event(&self, item: &Item) -> Option<Tracking> {
-        self.events.get(&Event::of(item)).copied()
+    pub(crate) fn same_event(&self, item: &Item) -> Option<&Entry> {
+        self.entries.get(self.events.get(&Event::of(item))?)
+    }
+
+    /// The waiting stays that `item` would replace.
+    pub(crate) fn replaced_by(&self, item: &Item) -> impl Iterator<Item = &Entry> {
+        let stay = stay_of(item).into_iter();
+        let waiting = stay.flat_map(|it| self.stays.range((it, 0)..=(it, u64::MAX)));
+        waiting.filter_map(|(_, sequence)| self.entries.get(sequence))
     }
 
     pub(crate) fn after(&self, sequence: u64) -> impl Iterator<Item = (u64, &Entry)> {

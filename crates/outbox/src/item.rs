@@ -22,8 +22,6 @@ pub struct Intake {
     pub certificate: Bytes,
     /// The intake time.
     pub now: Timestamp,
-    /// The probable duplicates that the local check found.
-    pub seen: Vec<PersonId>,
     /// See [`Queued::replica_time`].
     pub replica_time: Timestamp,
     /// Whether a direct attempt ended with an unknown outcome.
@@ -68,7 +66,6 @@ impl Item {
             },
             area: envelope.actor.role.area().ok_or(Refusal::Role)?,
             queued: Queued {
-                seen: intake.seen,
                 replica_time: intake.replica_time,
                 ..Queued::first(&envelope, intake.now)
             },

@@ -97,18 +97,30 @@ impl<S: Store> Outbox<S> {
     }
 
     /// Queues a command. A repeated request returns the existing item.
-    pub fn enqueue(&mut self, intake: Intake) -> Result<Item, Error<S::Error>> {
+    pub fn enqueue(
+        &mut self,
+        intake: Intake,
+        visible: impl Fn(AreaCode) -> bool,
+    ) -> Result<Item, Error<S::Error>> {
         self.finish_write()?;
         if let Some(item) = self.find(&intake.envelope)? {
             return Ok(item);
         }
-        self.save(self.check(intake)?)
+        self.save(self.check(intake, visible)?)
     }
 
-    /// The item that a new command would become. Nothing is stored.
-    pub fn check(&self, intake: Intake) -> Result<Item, Refusal> {
+    /// The item that a new command would become. Nothing is stored. `visible` selects the areas
+    /// whose items the officer may see.
+    pub fn check(
+        &self,
+        intake: Intake,
+        visible: impl Fn(AreaCode) -> bool,
+    ) -> Result<Item, Refusal> {
         let item = Item::new(self.index.next_sequence(), intake)?;
-        self.require_new_event(&item)?;
+        self.require_new_event(&item, &visible)?;
+        if !self.index.replaced_by(&item).all(|it| visible(it.area)) {
+            return Err(Refusal::WaitingElsewhere);
+        }
         if self.index.open_items() >= self.limit {
             return Err(Refusal::Full(self.limit));
         }
@@ -134,7 +146,7 @@ impl<S: Store> Outbox<S> {
             return Err(Refusal::UnknownAttempt(latest).into());
         }
         item.retry(reviewer, dismissed)?;
-        self.require_new_event(&item)?;
+        self.require_new_event(&item, |area| area == item.area())?;
         self.save(item)
     }
 
@@ -154,9 +166,16 @@ impl<S: Store> Outbox<S> {
         self.save(item)
     }
 
-    fn require_new_event(&self, item: &Item) -> Result<(), Refusal> {
-        let other = self.index.same_event(item);
-        other.map_or(Ok(()), |it| Err(Refusal::AlreadyWaiting(it)))
+    fn require_new_event(
+        &self,
+        item: &Item,
+        visible: impl Fn(AreaCode) -> bool,
+    ) -> Result<(), Refusal> {
+        match self.index.same_event(item) {
+            None => Ok(()),
+            Some(it) if visible(it.area) => Err(Refusal::AlreadyWaiting(it.tracking)),
+            Some(_) => Err(Refusal::WaitingElsewhere),
+        }
     }
 
     /// Loads an item and adds the quota pause, which is not stored.

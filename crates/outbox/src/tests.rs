@@ -120,14 +120,15 @@ impl World {
     }
 
     fn enqueue(&mut self, envelope: Envelope) -> Tried<Item> {
-        self.outbox.enqueue(Intake {
+        let area = envelope.actor.role.area();
+        let intake = Intake {
             envelope,
             certificate: Bytes::new(),
             now: self.now,
-            seen: Vec::new(),
             replica_time: Default::default(),
             maybe_sent: false,
-        })
+        };
+        self.outbox.enqueue(intake, |it| Some(it) == area)
     }
 
     fn reviewer(&mut self) -> Reviewer {

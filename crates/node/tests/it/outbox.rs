@@ -171,6 +171,10 @@ fn a_cut_off_node_queues_only_valid_commands_of_its_registrars_even_after_a_rest
         "accepted",
     );
     assert_eq!(submit(WARD, &request)["pin"], item["accepted"]["pin"]);
+    // Showing a match after intake is not the officer's decision that it is another child.
+    let namesake = json!({"tracking": namesake["item"]["tracking"]});
+    let held = reaches(&api, &namesake, "needs_review");
+    assert_eq!(held["reason"], "probable_duplicate");
 }
 
 #[test]

@@ -22,6 +22,45 @@ fn a_key_a_paper_and_a_death_wait_only_once() {
     assert_eq!(refusal(world.retry(2, 1)), waits(3));
 }
 
+/// A stay of the person whose [`death`] is registered.
+fn stay(number: u64, area: &str, absence: v1::AbsenceCase) -> Envelope {
+    let mut command = form(number, "40");
+    let day = command.document.as_ref().unwrap().issued;
+    command.kind = Some(Kind::RegisterStay(Box::new(v1::RegisterStay {
+        pin: "040226000001".into(),
+        absence: absence.into(),
+        place: Some(v1::Place {
+            province: "01".into(),
+            ..v1::Place::default()
+        }),
+        from: day,
+        until: day,
+    })));
+    request(number, area, &command)
+}
+
+#[test]
+fn another_wards_item_is_neither_replaced_nor_named() {
+    use v1::AbsenceCase::{Measure, Unspecified};
+    let mut world = World::with([
+        stay(1, "16663", Unspecified),
+        stay(2, "16663", Unspecified),
+        death(3),
+    ]);
+    world.restart();
+    let mut same_death = death(4);
+    same_death.actor = registrar("clerk", "16666");
+    for second in [stay(5, "16666", Unspecified), same_death] {
+        assert_eq!(refusal(world.enqueue(second)), Refusal::WaitingElsewhere);
+    }
+    world.enqueue(stay(6, "16666", Measure)).unwrap();
+
+    world.withdraw(1).unwrap();
+    assert!(world.enqueue(stay(5, "16666", Unspecified)).is_err());
+    world.withdraw(2).unwrap();
+    world.enqueue(stay(5, "16666", Unspecified)).unwrap();
+}
+
 #[test]
 fn other_commands_and_roles_are_refused() {
     let mut world = World::with([]);

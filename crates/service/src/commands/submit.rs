@@ -536,7 +536,6 @@ pub(crate) fn judge(
         persons,
         strangers,
         subjects,
-        duplicates,
     })
 }
 
@@ -549,8 +548,6 @@ pub(crate) struct Judged {
     pub(crate) strangers: Vec<PersonId>,
     /// Those who are not logged as relatives.
     pub(crate) subjects: Vec<PersonId>,
-    /// The probable duplicates that the outcome reports.
-    pub(crate) duplicates: Vec<PersonId>,
 }
 
 /// Whether the command was accepted just now, and not on an earlier try.

@@ -11,6 +11,7 @@ use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail, OutboxState, SubmitRequest, SubmitResponse};
 use tokio::time::Instant;
 
+use super::read::scope;
 use super::viewer::Viewer;
 use super::{queue, require_enabled, require_officer};
 use crate::commands::batch::{authorise_at_key, parse};
@@ -170,12 +171,12 @@ async fn check_and_store(
         envelope,
         certificate: context.caller.chain(),
         now: Timestamp(outcome.time_ms),
-        seen: judged.duplicates,
         replica_time,
         maybe_sent: in_doubt || request.sent_before,
     };
+    let visible = scope(service, context, None)?;
     if request.dry_run {
-        queue::with(service, move |it| Ok(it.check(intake)?)).await?;
+        queue::with(service, move |it| Ok(it.check(intake, visible)?)).await?;
         return Ok(SubmitResponse {
             outcome: Some(outcome),
             as_of: Some(as_of),
@@ -183,7 +184,7 @@ async fn check_and_store(
         });
     }
     let mut viewer = Viewer::new(service, context)?;
-    let item = queue::change(service, move |it| it.enqueue(intake)).await?;
+    let item = queue::change(service, move |it| it.enqueue(intake, visible)).await?;
     // The dry run's access record covers the persons whom the response names.
     let mut item = viewer
         .item(&item)

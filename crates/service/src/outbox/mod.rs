@@ -10,7 +10,7 @@ mod viewer;
 pub(crate) mod vouch;
 
 use banyan_consensus::DiskSpace;
-use banyan_domain::outbox::{Tracking, receipt};
+use banyan_domain::outbox::{Tracking, receipt, sees};
 use banyan_domain::{Actor, FeatureLevel, View};
 use banyan_outbox::Refusal;
 use banyan_topology::SiteRole;
@@ -35,9 +35,8 @@ impl Service {
     #[must_use]
     pub fn outbox_status(&self, actor: Option<&Actor>) -> v1::OutboxStatus {
         let units = actor.and_then(|_| self.units().ok());
-        let visible = |area| {
-            actor.is_none_or(|actor| units.iter().any(|it| viewer::sees(it.list(), actor, area)))
-        };
+        let visible =
+            |area| actor.is_none_or(|actor| units.iter().any(|it| sees(it.list(), actor, area)));
         v1::OutboxStatus {
             cut_off: self.is_cut_off(),
             node: self.facts.name.clone(),

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use banyan_domain::internal::FaultReason;
-use banyan_domain::outbox::Tracking;
+use banyan_domain::outbox::{Tracking, sees};
 use banyan_domain::policy::Denial;
 use banyan_domain::{AreaCode, Role, fold};
 use banyan_outbox::{Item, Refusal};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 
-use super::viewer::{Viewer, decided_at, sees};
+use super::viewer::{Viewer, decided_at};
 use super::{queue, require_enabled};
 use crate::pipeline::access_log::{Logged, Purpose};
 use crate::pipeline::consistency::barrier_detail;
@@ -150,7 +150,7 @@ impl Tasks {
 }
 
 /// Selects the areas that the caller sees within `unit`.
-fn scope(
+pub(super) fn scope(
     service: &Service,
     context: &CallContext,
     unit: Option<AreaCode>,

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use banyan_domain::indexes::Term;
-use banyan_domain::outbox::{Receipt, Tracking, receipt};
+use banyan_domain::outbox::{Receipt, Tracking, receipt, sees};
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
-    Actor, AreaCode, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, UnitsOn,
-    View as _, ViewFault,
+    Actor, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, View as _, ViewFault,
 };
 use banyan_outbox::Item;
 use banyan_storage::ReadView;
@@ -24,14 +23,6 @@ use crate::pipeline::redaction::{denied, is_found, judge, show};
 use crate::{CallContext, KnownUnits, Service};
 
 const SAME_PAPER_MAX: usize = 10;
-
-/// Whether an actor may see the items that were taken in for `area`.
-pub(super) fn sees(units: UnitsOn<'_>, actor: &Actor, area: AreaCode) -> bool {
-    match actor.role.area() {
-        Some(own) => own == area || units.is_within(area, own),
-        None => matches!(actor.role, Role::Centre | Role::Operator),
-    }
-}
 
 /// Whether an accepted item lacks its receipt for a reason other than lag, such as a restore. It is
 /// shown as waiting until the job has compared it with the leader's state.

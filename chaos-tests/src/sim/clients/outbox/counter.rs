@@ -124,14 +124,15 @@ impl Process<'_> {
 
     fn enqueue(&self, envelope: Envelope, maybe_sent: bool) -> Result<(), Failure> {
         let counters = self.node.machine.state().view().counters();
-        let item = lock(&self.outbox).enqueue(Intake {
+        let area = envelope.actor.role.area();
+        let intake = Intake {
             envelope,
             certificate: Bytes::new(),
             now: self.node.clock.now(),
-            seen: Vec::new(),
             replica_time: counters.unwrap_or_default().last_time,
             maybe_sent,
-        })?;
+        };
+        let item = lock(&self.outbox).enqueue(intake, |it| Some(it) == area)?;
         let mut ledger = lock(&self.office.ledger);
         let queued = ledger.queued.entry(self.office.site).or_default();
         queued.insert(item.tracking());
