@@ -20,7 +20,7 @@ pub(crate) struct Global {
     )]
     pub(crate) principal: Option<String>,
 
-    /// Contexts file [default: ./target/demo/contexts.toml, ~/.config/banyan/contexts.toml, then ./pki/contexts.toml]
+    /// Contexts file [default: ./target/demo/contexts.toml, ~/.config/banyan/contexts.toml or ./pki/contexts.toml]
     #[arg(long, value_name = "FILE", global = true, env = "BANYAN_CONTEXTS")]
     pub(crate) contexts: Option<PathBuf>,
 

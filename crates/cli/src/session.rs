@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::global::Global;
 
 /// Where a local cluster leaves its contexts unless told otherwise.
-pub(crate) const DEMO_CONTEXTS: &str = "target/demo/contexts.toml";
+const DEMO_CONTEXTS: &str = "target/demo/contexts.toml";
 
 /// A client that acts as one principal.
 pub(crate) struct Session {
@@ -77,23 +77,51 @@ fn registry_mark(context: &Context) -> String {
 }
 
 fn load(global: &Global) -> Result<Contexts, Failure> {
-    let candidates = match &global.contexts {
-        Some(given) => vec![given.clone()],
-        None => usual_places(),
-    };
-    let Some(path) = candidates.iter().find(|path| path.is_file()) else {
-        let looked: Vec<String> = candidates
-            .iter()
-            .map(|path| path.display().to_string())
-            .collect();
+    let Some(path) = contexts_file(global)?.filter(|path| path.is_file()) else {
+        let looked = match &global.contexts {
+            Some(given) => given.display().to_string(),
+            None => listed(&usual_places()),
+        };
         return Err(Failure::new(
             Exit::NotFound,
-            format!("no contexts file; looked for {}", looked.join(", ")),
+            format!("no contexts file; looked for {looked}"),
         )
         .with_advice("Start a local cluster, or name the file with --contexts.")
         .with_next("banyan cluster up"));
     };
-    Contexts::load(path).map_err(|error| Failure::because(Exit::Usage, &error))
+    Contexts::load(&path).map_err(|error| Failure::because(Exit::Usage, &error))
+}
+
+/// The file of `--contexts`, or else the first default one that exists. Default files of different
+/// clusters are refused, because their principals and nodes can have the same names.
+pub(crate) fn contexts_file(global: &Global) -> Result<Option<PathBuf>, Failure> {
+    if global.contexts.is_some() {
+        return Ok(global.contexts.clone());
+    }
+    let mut found = usual_places();
+    found.retain(|path| path.is_file());
+    let differ = |pair: &[PathBuf]| authority(&pair[0]) != authority(&pair[1]);
+    if found.windows(2).any(differ) {
+        let files = listed(&found);
+        return Err(Failure::usage(format!(
+            "these contexts files are not all for one cluster: {files}"
+        ))
+        .with_advice("Name one with --contexts or BANYAN_CONTEXTS."));
+    }
+    Ok(found.into_iter().next())
+}
+
+/// The server CA of the file's first usable context.
+fn authority(path: &Path) -> Option<Vec<u8>> {
+    let contexts = Contexts::load(path).ok()?;
+    let context = contexts
+        .names()
+        .find_map(|name| contexts.context(name).ok())?;
+    Some(context.authority_pem().to_vec())
+}
+
+fn listed(paths: &[PathBuf]) -> String {
+    Vec::from_iter(paths.iter().map(|path| path.display().to_string())).join(", ")
 }
 
 fn usual_places() -> Vec<PathBuf> {

@@ -511,6 +511,26 @@ fn defaults_and_error_pages_need_no_checkout() {
 }
 
 #[test]
+fn default_contexts_files_of_different_clusters_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let run = |line: &str| banyan(folder.path(), &Vec::from_iter(line.split(' ')), "");
+    // The contexts are loaded, and then the command ends without a connection.
+    let chooses_a_file = |line: &str| text(&run(line).stderr).contains("select a principal");
+    let home = folder.path().join(".config/banyan");
+    std::fs::create_dir(folder.path().join(".config")).unwrap();
+    assert_eq!(code(&run("pki init --dir pki")), 0);
+    std::os::unix::fs::symlink("../pki", &home).unwrap();
+    assert!(chooses_a_file("whoami"));
+
+    std::fs::remove_file(&home).unwrap();
+    assert_eq!(code(&run("pki init --dir .config/banyan")), 0);
+    let refused = run("whoami");
+    assert_eq!(code(&refused), 2);
+    assert!(text(&refused.stderr).contains("not all for one cluster"));
+    assert!(chooses_a_file("--contexts pki/contexts.toml whoami"));
+}
+
+#[test]
 fn a_reform_file_without_rows_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let line = "unit reform r.csv --since 2025-07-01 --office G01 --document 1";

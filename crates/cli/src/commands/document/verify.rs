@@ -19,7 +19,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::output::note;
-use crate::session::{DEMO_CONTEXTS, Session, Usual};
+use crate::session::{Session, Usual, contexts_file};
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
 
@@ -29,7 +29,7 @@ pub(crate) struct Verify {
     #[arg(value_name = "CODE_OR_FILE")]
     source: String,
     /// Check offline against these published keys [default: with --as, ask the registry;
-    /// otherwise use the local cluster's keys]
+    /// otherwise use the keys beside the contexts file]
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     /// Purpose of an online check, stored in the access record
@@ -183,16 +183,16 @@ fn offline(keys: &KeySet, code: &str) -> v1::VerifyDocumentResponse {
 }
 
 fn key_set(global: &Global, given: Option<PathBuf>) -> Result<KeySet, Failure> {
-    let contexts = global
-        .contexts
-        .as_deref()
-        .unwrap_or(Path::new(DEMO_CONTEXTS));
-    let local = ["pki", "."].map(|it| contexts.with_file_name(it).join(KEY_SET_FILE));
-    let local = || {
-        let found = local.into_iter().find(|it| it.is_file());
-        found.inspect(|it| note(&format!("Using the keys in {}.", it.display())))
+    let found = match given {
+        Some(path) => Some(path),
+        None => contexts_file(global)?
+            .and_then(|contexts| {
+                let beside = ["pki", "."].map(|it| contexts.with_file_name(it).join(KEY_SET_FILE));
+                beside.into_iter().find(|it| it.is_file())
+            })
+            .inspect(|it| note(&format!("Using the keys in {}.", it.display()))),
     };
-    let path = given.or_else(local).ok_or_else(|| {
+    let path = found.ok_or_else(|| {
         Failure::usage("name the published keys with --keys, or ask the registry with --as")
             .with_advice("The registry's public page has its keys at /verify/keys.json.")
     })?;
