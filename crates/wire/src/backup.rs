@@ -64,8 +64,8 @@ pub enum Action {
     Restore(RestoreOptions),
     /// Returns [`Pruned`].
     Prune {
-        /// The number of newest backups to keep.
-        keep: usize,
+        /// The number of newest backups to keep. The default is the configuration's.
+        keep: Option<usize>,
         /// Delete nothing.
         dry_run: bool,
     },

@@ -37,9 +37,9 @@ pub(crate) enum Command {
     Prune {
         #[command(flatten)]
         access: Access,
-        /// Number of newest backups to keep
-        #[arg(long, value_name = "COUNT", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..))]
-        keep: u16,
+        /// Number of newest backups to keep [default: backup.keep; required with --key-file]
+        #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
+        keep: Option<u16>,
         /// Only show what would be deleted
         #[arg(long)]
         dry_run: bool,
@@ -183,7 +183,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             dry_run,
         } => {
             let action = Action::Prune {
-                keep: keep.into(),
+                keep: keep.map(usize::from),
                 dry_run,
             };
             let pruned: Pruned = execute(&access.source(global), action).await?;

@@ -34,6 +34,9 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
         configs.push(NodeConfig::load(file).map_err(invalid)?.config);
     }
     let configured = configs.iter().find_map(|config| config.backup.clone());
+    // With another key, the repository may be another cluster's, whose retention is unknown.
+    let retention = configs.iter().map(|it| it.backup_schedule.keep).max();
+    let retention = retention.filter(|_| source.key_file.is_none());
     let key_file = source
         .key_file
         .or_else(|| Some(configured.as_ref()?.key_file.clone()));
@@ -52,6 +55,9 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
         Action::List => json!(runtime.block_on(repository.list())?),
         Action::Verify(id) => json!(runtime.block_on(repository.verify(id.as_deref()))?),
         Action::Prune { keep, dry_run } => {
+            let unknown =
+                || BackupError::Invalid("say how many backups to keep with --keep".into());
+            let keep = keep.or(retention).ok_or_else(unknown)?;
             json!(runtime.block_on(until_signal(&repository, repository.prune(keep, dry_run)))?)
         }
         Action::Rekey { retire, dry_run } => {

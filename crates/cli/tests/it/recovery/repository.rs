@@ -302,3 +302,23 @@ async fn as_root_a_restore_is_refused_in_another_users_directory() {
     refused(&desk, REPLACE, 2, "run the command as that user");
     finish(cluster, desk);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn prune_keeps_as_many_backups_as_the_configuration_says() {
+    let (mut cluster, desk) = desk::cluster().await;
+    for number in 1..=3 {
+        register(&desk, number);
+        json(&desk, "backup create --to repo", 0);
+    }
+    cluster.stop(WITHIN).await.unwrap();
+    let config = cluster.layout().node_config("central-1");
+    let text = fs::read_to_string(&config).unwrap();
+    assert!(text.contains("[backup]\n"), "{text}");
+    fs::write(config, text.replace("[backup]\n", "[backup]\nkeep = 2\n")).unwrap();
+
+    let other_key = "prune --from repo --key-file cluster/backup.key";
+    refused(&desk, other_key, 2, "--keep");
+    let pruned = json(&desk, "backup prune --from repo", 0);
+    assert_eq!(pruned["kept"].as_array().unwrap().len(), 2, "{pruned}");
+    finish(cluster, desk);
+}
