@@ -1,5 +1,6 @@
 //! File and directory helpers of the stores.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::{fs, io};
 
@@ -9,6 +10,19 @@ use banyan_io::durable;
 /// Durably creates a directory and its missing ancestors.
 pub(crate) fn create_directory(directory: &Path) -> io::Result<()> {
     durable::create_directory(directory, 0o777)
+}
+
+/// Closes a directory, and so all that is in it, to everybody but its owner.
+pub(crate) fn make_private(directory: &Path) -> io::Result<()> {
+    let mode = fs::metadata(directory)?.permissions().mode();
+    let private = mode & !0o077;
+    // Only the owner may do this, and a container's volume can belong to another user.
+    if private != mode
+        && let Err(error) = fs::set_permissions(directory, fs::Permissions::from_mode(private))
+    {
+        tracing::warn!(%error, "cannot close the data directory to other users");
+    }
+    Ok(())
 }
 
 /// Makes every plain file of `directory`, and its names, durable.

@@ -249,6 +249,7 @@ impl Stores {
             let path = directory.to_owned();
             return Err(OpenError::HalfLoaded { path });
         }
+        crate::files::make_private(directory).map_err(io_error(directory))?;
         let forming = found == Found::Forming;
         let encryption = unlocked.open(forming, &hold)?;
         let files = encryption.as_ref().map(|it| it.files());

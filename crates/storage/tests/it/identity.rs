@@ -1,6 +1,7 @@
 //! A data directory belongs to one cluster, one node and one process.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use banyan_storage::{
@@ -48,6 +49,16 @@ fn another_cluster_or_node_is_refused_with_both_names() {
         "{error}"
     );
     drop(open(directory.path()));
+}
+
+#[test]
+fn an_existing_directory_is_closed_to_other_users() {
+    let directory = tempfile::tempdir().unwrap();
+    drop(open(directory.path()));
+    fs::set_permissions(directory.path(), fs::Permissions::from_mode(0o755)).unwrap();
+    drop(open(directory.path()));
+    let mode = fs::metadata(directory.path()).unwrap().permissions().mode();
+    assert_eq!(mode & 0o777, 0o700);
 }
 
 #[test]
