@@ -165,6 +165,17 @@ tests:
           - { labels: 'ALERTS{alertname="BanyanJournalNearBudget",alertstate="firing",severity="warning",node="c-1",site="c",store="journal"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanClockOff",alertstate="firing",severity="warning",node="c-1",site="c",exported_node="2"}', value: 1 }
 
+  - name: a province whose clock is wrong, and one whose clock is corrected at once
+    interval: 15s
+    input_series:
+      - { series: 'banyan_health_condition{node="p-1",site="p",condition="clock_wrong",blocks="nothing"}', values: "1x10" }
+      - { series: 'banyan_health_condition{node="q-1",site="q",condition="clock_wrong",blocks="nothing"}', values: "1 0x9" }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="BanyanClockWrong",alertstate="firing",severity="warning",node="p-1",site="p",condition="clock_wrong",blocks="nothing"}', value: 1 }
+
   # Killed 29 s after its last flush, as late as can be, and started again 30 s later.
   - name: a node that lost its power applies again what it had not flushed, and flushes that after half a minute
     interval: 5s

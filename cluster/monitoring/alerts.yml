@@ -52,7 +52,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.node }} cannot confirm its state: its local reads may be of any age"
+          summary: "{{ $labels.node }} has started, and no leader has confirmed its state since"
           runbook: docs/runbooks/partition.md
 
       - alert: BanyanNotReady
@@ -87,7 +87,7 @@ groups:
           runbook: docs/operate/jobs.md
 
       - alert: BanyanDegraded
-        expr: banyan:health_condition:active{blocks="nothing",condition!~"certificate_expiring|outbox_delayed|job_failing"}
+        expr: banyan:health_condition:active{blocks="nothing",condition!~"certificate_expiring|clock_wrong|outbox_delayed|job_failing"}
         for: 1m
         labels: { severity: '{{ or $labels.severity "warning" }}' }
         annotations:
@@ -261,6 +261,14 @@ groups:
         annotations:
           summary: "an agency at {{ $labels.node }} has reached its limit of queries that find nobody"
           runbook: docs/errors/BNY-0212.md
+
+      - alert: BanyanClockWrong
+        expr: banyan_health_condition{condition="clock_wrong"} == 1
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "the clock of {{ $labels.node }} is far from the cluster's time"
+          runbook: docs/runbooks/clock-jump.md
 
       - alert: BanyanClockOff
         expr: abs(banyan_voter_clock_offset_seconds) > 1

@@ -66,15 +66,20 @@ impl Disks {
     }
 
     /// What a node's full disk has refused that the node cannot do without, by the file's name. RocksDB writes its own protocol (`LOG`) where
-    /// there is space for it, and asks nobody. The jobs that save the event history and the voters'
-    /// addresses try again later.
+    /// there is space for it, and asks nobody. The jobs that save the event history, the voters'
+    /// addresses and the staleness bound try again later.
     pub(super) fn refused(&self, node: &str) -> BTreeMap<OsString, u64> {
         let mut refused = self
             .mounted
             .get(node)
             .map(LossyFs::refused)
             .unwrap_or_default();
-        for name in ["LOG", "history.json.new", "voters.json.new"] {
+        for name in [
+            "LOG",
+            "freshness.json.new",
+            "history.json.new",
+            "voters.json.new",
+        ] {
             refused.remove(OsStr::new(name));
         }
         refused

@@ -5,11 +5,11 @@
 use std::{sync::Arc, time::Duration};
 
 use banyan_consensus::{
-    Admission, BarrierError, BarrierWire, Clock as _, Donated, Donors, LogFloor, Member, NotSent,
-    Peer, PingWire, SnapshotHandle, SnapshotRequest, Timing, TypeConfig, Urgency, Voters,
+    Admission, BarrierError, BarrierWire, Clock as _, Confirmed, Donated, Donors, LogFloor, Member,
+    NotSent, Peer, PingWire, SnapshotHandle, SnapshotRequest, Timing, TypeConfig, Urgency, Voters,
     network::Pacer,
 };
-use banyan_domain::{NodeId, Position, Timestamp};
+use banyan_domain::{NodeId, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::identity::PermittedRole;
 use futures::{
@@ -102,7 +102,7 @@ pub enum Answer {
     /// What was sent for the leader.
     Donated(Result<Donated, NotSent>),
     /// To a question for a barrier.
-    Barrier(Result<Position, BarrierError>),
+    Barrier(Result<Confirmed, BarrierError>),
     /// The time there.
     Time(Timestamp),
     /// To a client.
@@ -242,7 +242,10 @@ pub fn serve(node: &Arc<Node>, registry: Registry, disk: Disk, admission: Admiss
                 }
                 Request::Barrier(urgency) => {
                     let confirm = pacer.barrier(from, urgency, registry.confirm(urgency));
-                    Answer::Barrier(observer.barrier(confirm).await)
+                    let confirmed = observer.barrier(confirm).await;
+                    // No simulated client asks for the cluster's time.
+                    let time = None;
+                    Answer::Barrier(confirmed.map(|position| Confirmed { position, time }))
                 }
                 Request::Ping => Answer::Time(clock.now()),
                 Request::Client(ask, within) => {
@@ -317,7 +320,7 @@ impl BarrierWire for Wire {
         leader: u64,
         _: &Member,
         urgency: Urgency,
-    ) -> BoxFuture<'static, Result<Position, BarrierError>> {
+    ) -> BoxFuture<'static, Result<Confirmed, BarrierError>> {
         let asked = self.net.call(
             self.from,
             leader,

@@ -219,6 +219,7 @@ async fn after_31_days_nothing_is_lost_repeated_or_renewed_automatically() {
     let direct = scene.queue_after_lost_reply(3).await;
 
     scene.clock.set_ahead(31 * DAY_SECONDS).unwrap();
+    scene.restart_on_wall_clock(PROVINCE).await;
     let request = v1::SetTimeRequest {
         today: days_ago(-31).unwrap().to_string(),
         dry_run: false,

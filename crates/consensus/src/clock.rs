@@ -5,7 +5,7 @@ use std::time::Duration;
 use banyan_domain::Timestamp;
 use nix::time::{ClockId, clock_gettime};
 
-/// Tells wall time, which only the proposer of a leader reads, and boot time, by which a node measures how stale it may be.
+/// Tells this machine's wall time, and its boot time, by which a node measures how stale it may be.
 ///
 /// A leader whose clock is far from most voters' refuses to propose ([`ClockVerdict`](crate::ClockVerdict)); apply's rule "the later of the last and the
 /// new stamp" bounds what a slow clock does.
@@ -16,6 +16,11 @@ pub trait Clock: Send + Sync + 'static {
     /// Time since the machine was started, the time that it was suspended included. Never goes back, and no setting of the
     /// wall clock moves it. Two machines' readings have nothing to do with each other.
     fn boot_time(&self) -> Duration;
+}
+
+/// Whole milliseconds, rounded down.
+pub(crate) fn millis(time: Duration) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
 /// The machine's clock.

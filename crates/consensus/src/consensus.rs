@@ -31,6 +31,7 @@ use crate::{
     cluster::peers::Peers,
     cluster::pings::{self, Pings},
     cluster::status::{Role, Status},
+    cluster::time::ClusterClock,
     leader::auto_transfer::{self, AutoTransfer, Avoided, LeaderPin},
     leader::election_priority,
     leader::voter_clocks::{ClockVerdict, VoterClocks},
@@ -264,7 +265,8 @@ where
             clocks.clone(),
             parts.timing.election_max,
         );
-        let leader = LeaderBarriers::start(&raft, parts.timing);
+        let time = ClusterClock::new(Arc::clone(&parts.clock), clocks.clone());
+        let leader = LeaderBarriers::start(&raft, parts.timing, time);
         let freshness = Freshness::new(
             raft.clone(),
             leader,
@@ -366,6 +368,12 @@ where
 
     pub(crate) fn clock(&self) -> Arc<dyn Clock> {
         Arc::clone(&self.inner.clock)
+    }
+
+    /// The cluster's time, and how far this node's clock is from it.
+    #[must_use]
+    pub fn cluster_clock(&self) -> &ClusterClock {
+        self.inner.barriers.cluster_clock()
     }
 
     /// What the other voters' clocks say of this node's, at this moment.

@@ -45,6 +45,7 @@ pub use cluster::membership::{MemberChange, MemberChangeError};
 pub use cluster::pings::PingWire;
 pub use cluster::replicas::{Comparison, ReplicaDigest};
 pub use cluster::status::{MemberStatus, Role, Status};
+pub use cluster::time::ClusterClock;
 pub use compat::*;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};
 pub use leader::auto_transfer::{DiskStallProbe, Preference};
@@ -55,7 +56,8 @@ pub use log::payload::PayloadFault;
 pub use log::{LogAdapter, LogDisk, LogFloor, LogReader, LogSize, StreamFloor};
 pub use network::{Admission, Peer, PeerTls};
 pub use parts::{Parts, RawValues, StartOptions};
-pub use reads::barrier::{Barrier, BarrierError, BarrierWire, FreshAsOf, Urgency};
+pub use reads::barrier::{Barrier, BarrierError, BarrierWire, Confirmed, FreshAsOf, Urgency};
+pub use reads::memory::{Memory, Origin};
 pub use reads::snapshot::{ReadLevel, ReadRefusal, ReadSnapshot, Snapshots, TooStale};
 pub use settings::{LogPolicy, Timing};
 pub use state::donors::{

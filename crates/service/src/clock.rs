@@ -5,7 +5,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Wall-clock and monotonic time, as a parameter of whoever needs one.
 pub trait Clock: Send + Sync + 'static {
-    /// Milliseconds since 1970-01-01 UTC.
+    /// Milliseconds since 1970-01-01 UTC. In a running node, this is the cluster's time.
     fn now_ms(&self) -> i64;
     /// A reading that never goes back.
     fn monotonic(&self) -> Instant;

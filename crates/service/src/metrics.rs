@@ -136,6 +136,7 @@ pub struct Metrics {
     stores: StoreMetrics,
     pub(crate) health: HealthMetrics,
     voter_clock_offset: Family<VoterLabel, Gauge<f64, AtomicU64>>,
+    clock_offset: Gauge<f64, AtomicU64>,
     applied_position: Unsigned,
     commit_time: Gauge,
     staleness: Gauge<f64, AtomicU64>,
@@ -181,6 +182,7 @@ impl Metrics {
             stores: StoreMetrics::default(),
             health: HealthMetrics::default(),
             voter_clock_offset: Family::default(),
+            clock_offset: Gauge::default(),
             applied_position: Unsigned::default(),
             commit_time: Gauge::default(),
             staleness: Gauge::default(),
@@ -339,6 +341,12 @@ impl Metrics {
             Unit::Seconds,
             self.voter_clock_offset.clone(),
         );
+        r.register_with_unit(
+            "clock_offset",
+            "By how much this node's clock is ahead of the leader's; NaN if unknown",
+            Unit::Seconds,
+            self.clock_offset.clone(),
+        );
         r.register(
             "applied_index",
             "Last applied entry",
@@ -465,6 +473,12 @@ impl Metrics {
                 .get_or_create(&VoterLabel { node })
                 .set(seconds);
         }
+    }
+
+    /// Sets by how many milliseconds this node's clock is ahead of the leader's, if that is known.
+    pub fn set_clock_offset(&self, offset_ms: Option<i64>) {
+        let seconds = offset_ms.map_or(f64::NAN, |ms| ms as f64 / 1000.0);
+        self.clock_offset.set(seconds);
     }
 
     /// Takes over how stale the state is at most; `None`: it is not known. Notes the uptime, too.

@@ -29,6 +29,7 @@
 //!           /timeline.json       only after a restore: which restore the data descends from
 //!           /backup-target.json  the repository that an operator last named to this node
 //!           /voters.json         a copy of the voters' addresses, for repairing a damaged state
+//!           /freshness.json      the staleness bound and the cluster's time, for the next start
 //!           /start-failed.json   when a damaged state last prevented a start
 //!           /taken-out.txt       only where a voter said that the node was taken out of the cluster: likewise
 //!           /rolled-back.txt     only if the directory was found to be an older copy: likewise

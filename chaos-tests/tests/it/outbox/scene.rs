@@ -81,6 +81,19 @@ impl Scene {
     /// Kills a node and starts it again. A cut stays in force at the other end of each link.
     pub(super) async fn crash(&mut self, node: &str) {
         self.cluster.kill_node(node).await.unwrap();
+        self.start_again(node).await;
+    }
+
+    /// Lets a cut-off node see the days that a test has skipped. It keeps time by the boot clock,
+    /// which no test can move, unless it has forgotten the leader's time.
+    pub(super) async fn restart_on_wall_clock(&mut self, node: &str) {
+        self.cluster.kill_node(node).await.unwrap();
+        let saved = self.cluster.layout().node(node).join("data/freshness.json");
+        std::fs::write(saved, "null").unwrap();
+        self.start_again(node).await;
+    }
+
+    async fn start_again(&mut self, node: &str) {
         self.cluster.start_node(node).unwrap();
         let node = [node.to_owned()];
         self.cluster.wait_answering(&node, WITHIN).await.unwrap();

@@ -11,3 +11,4 @@ pub(crate) mod pings;
 pub(crate) mod replicas;
 pub(crate) mod rollback;
 pub(crate) mod status;
+pub(crate) mod time;

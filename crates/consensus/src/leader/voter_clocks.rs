@@ -16,6 +16,8 @@ use std::{
 use banyan_domain::{NodeId, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
 
+use crate::clock::millis;
+
 /// Two voters' clocks may lie so far apart in a registry: 5 s (ADR 0028).
 pub const OFFSET_MAX: Duration = Duration::from_secs(5);
 /// A clock that was not heard for so long says nothing any more.
@@ -39,10 +41,6 @@ impl Heard {
         let theirs = self.wall.get().saturating_add(millis(passed));
         (theirs.saturating_sub(wall.get()), millis(doubt))
     }
-}
-
-fn millis(time: Duration) -> i64 {
-    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
 /// What the other voters' clocks say of this node's.

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use banyan_domain::Position;
+use banyan_domain::{Position, Timestamp};
 use banyan_wire::internal_v1::{self as wire, reads_client, reads_server};
 use futures::{FutureExt as _, future::BoxFuture};
 use openraft_rt::AsyncRuntime;
@@ -11,7 +11,7 @@ use tonic::{Request, Response, Status};
 use crate::{
     cluster::member::Member,
     network::{client::PeerNetwork, pacing::Pacer, server::caller},
-    reads::barrier::{BarrierError, BarrierWire, LeaderBarriers, Urgency},
+    reads::barrier::{BarrierError, BarrierWire, Confirmed, LeaderBarriers, Urgency},
 };
 
 /// A request is a few bytes long. Nobody may have this node wait for more.
@@ -62,6 +62,7 @@ impl reads_server::Reads for Reads {
                 term: position.term,
                 index: position.index,
             }),
+            unix_time_ms: self.leader.clock.agreed().map(|time| time.get()),
         }))
     }
 }
@@ -72,7 +73,7 @@ impl<R: AsyncRuntime> BarrierWire for PeerNetwork<R> {
         leader: u64,
         node: &Member,
         urgency: Urgency,
-    ) -> BoxFuture<'static, Result<Position, BarrierError>> {
+    ) -> BoxFuture<'static, Result<Confirmed, BarrierError>> {
         let channel = self.barrier_channel(leader, node);
         let within = self.barrier_time();
         // A learner that was taken out hears nothing else from anybody.
@@ -102,9 +103,12 @@ impl<R: AsyncRuntime> BarrierWire for PeerNetwork<R> {
                 .ok_or_else(|| {
                     BarrierError::Unconfirmed("the leader answered without a position".to_owned())
                 })?;
-            Ok(Position {
-                term: position.term,
-                index: position.index,
+            Ok(Confirmed {
+                position: Position {
+                    term: position.term,
+                    index: position.index,
+                },
+                time: reply.unix_time_ms.map(Timestamp),
             })
         }
         .boxed()

@@ -28,13 +28,13 @@ mod ahead;
 
 use std::{
     sync::{
-        Arc,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use banyan_domain::Position;
+use banyan_domain::{Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
 use futures::future::BoxFuture;
 use openraft::{
@@ -46,7 +46,10 @@ use openraft::{
 use openraft_rt::{AsyncRuntime, Instant as _};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::{clock::Clock, cluster::member::Member, settings::Timing, types::TypeConfig};
+use crate::{
+    clock::Clock, cluster::member::Member, cluster::time::ClusterClock, reads::memory::Marks,
+    settings::Timing, types::TypeConfig,
+};
 
 use ahead::Ahead;
 
@@ -92,6 +95,15 @@ pub struct Barrier {
     pub asked_at: Duration,
 }
 
+/// A leader's response to a request for a barrier.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Confirmed {
+    /// The position that a quorum confirmed.
+    pub position: Position,
+    /// The leader's wall clock, if the voters agree with it. Releases before 0.5 send none.
+    pub time: Option<Timestamp>,
+}
+
 /// How much a request for a barrier is worth to its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Urgency {
@@ -112,28 +124,37 @@ pub trait BarrierWire: Send + Sync + 'static {
         leader: u64,
         node: &Member,
         urgency: Urgency,
-    ) -> BoxFuture<'static, Result<Position, BarrierError>>;
+    ) -> BoxFuture<'static, Result<Confirmed, BarrierError>>;
 }
 
 /// The boot time as of which this node's state is known to be fresh; unknown after a start and after an installed snapshot.
 #[derive(Clone, Debug, Default)]
-pub struct FreshAsOf(Arc<AtomicU64>);
+pub struct FreshAsOf {
+    confirmed: Arc<AtomicU64>,
+    /// What is saved for the next start, or was recalled from the last one.
+    marks: Arc<Mutex<Marks>>,
+}
 
 impl FreshAsOf {
     fn note(&self, asked_at: Duration) {
         // Nanoseconds of 584 years; one is added to tell "at boot" from "unknown".
         let nanos = u64::try_from(asked_at.as_nanos()).unwrap_or(u64::MAX - 1) + 1;
-        self.0.fetch_max(nanos, Ordering::AcqRel);
+        self.confirmed.fetch_max(nanos, Ordering::AcqRel);
     }
 
     fn get(&self) -> Option<Duration> {
-        let nanos = self.0.load(Ordering::Acquire);
+        let nanos = self.confirmed.load(Ordering::Acquire);
         nanos.checked_sub(1).map(Duration::from_nanos)
     }
 
     /// The state has been replaced: whatever was known of the old one says nothing.
     pub fn forget(&self) {
-        self.0.store(0, Ordering::Release);
+        self.confirmed.store(0, Ordering::Release);
+        *self.marks() = Marks::default();
+    }
+
+    fn marks(&self) -> MutexGuard<'_, Marks> {
+        self.marks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -143,10 +164,15 @@ type Waiter<T> = oneshot::Sender<Result<T, BarrierError>>;
 pub(crate) struct LeaderBarriers {
     now: mpsc::Sender<Waiter<Position>>,
     patient: mpsc::Sender<Waiter<Position>>,
+    pub(crate) clock: ClusterClock,
 }
 
 impl LeaderBarriers {
-    pub(crate) fn start<R, SM>(raft: &Raft<TypeConfig<R>, SM>, timing: Timing) -> Arc<Self>
+    pub(crate) fn start<R, SM>(
+        raft: &Raft<TypeConfig<R>, SM>,
+        timing: Timing,
+        clock: ClusterClock,
+    ) -> Arc<Self>
     where
         R: AsyncRuntime,
         SM: RaftStateMachine<TypeConfig<R>>,
@@ -162,6 +188,7 @@ impl LeaderBarriers {
         Arc::new(Self {
             now: begin(true),
             patient: begin(false),
+            clock,
         })
     }
 
@@ -238,7 +265,7 @@ where
 }
 
 /// What this node has applied; nought and nought before the first entry.
-fn applied_position<R, SM>(raft: &Raft<TypeConfig<R>, SM>) -> Position
+pub(crate) fn applied_position<R, SM>(raft: &Raft<TypeConfig<R>, SM>) -> Position
 where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
@@ -319,6 +346,14 @@ where
 
     pub(crate) fn fresh_as_of(&self) -> Option<Duration> {
         self.freshness.fresh.get()
+    }
+
+    pub(crate) fn marks(&self) -> MutexGuard<'_, Marks> {
+        self.freshness.fresh.marks()
+    }
+
+    pub(crate) fn cluster_clock(&self) -> &ClusterClock {
+        &self.freshness.leader.clock
     }
 
     /// How long no leader has answered.
@@ -409,8 +444,12 @@ where
     async fn ask(&self, urgency: Urgency) -> Result<Barrier, BarrierError> {
         // Before anything is sent: what is acknowledged from here on, the barrier need not cover.
         let asked_at = self.clock.boot_time();
-        let position = self.ask_leader(urgency).await?;
-        self.answered.note(self.clock.boot_time());
+        let Confirmed { position, time } = self.ask_leader(urgency).await?;
+        let answered = self.clock.boot_time();
+        self.answered.note(answered);
+        if let Some(time) = time {
+            self.leader.clock.hear(time, asked_at..=answered);
+        }
         let asked_at = if planted(SeededBug::StalenessFromAnswer) {
             self.clock.boot_time()
         } else {
@@ -419,7 +458,7 @@ where
         Ok(Barrier { position, asked_at })
     }
 
-    async fn ask_leader(&self, urgency: Urgency) -> Result<Position, BarrierError> {
+    async fn ask_leader(&self, urgency: Urgency) -> Result<Confirmed, BarrierError> {
         let (leader, node) = {
             let metrics = self.raft.server_metrics();
             let metrics = metrics.borrow_watched();
@@ -429,7 +468,11 @@ where
         };
         match leader {
             None => Err(BarrierError::Unconfirmed("no leader is known".to_owned())),
-            Some(leader) if leader == *self.raft.node_id() => self.leader.confirm(urgency).await,
+            Some(leader) if leader == *self.raft.node_id() => {
+                let position = self.leader.confirm(urgency).await?;
+                let time = self.leader.clock.agreed();
+                Ok(Confirmed { position, time })
+            }
             Some(leader) => match node {
                 Some(node) => self.wire.ask(leader, &node, urgency).await,
                 None => Err(BarrierError::Unconfirmed(

@@ -28,7 +28,8 @@ where
         self.barriers().fresh_as_of()
     }
 
-    /// How stale this node's state is now, at most; unknown as [`Consensus::fresh_as_of`] is.
+    /// How long ago a leader confirmed this node's state; unknown as [`Consensus::fresh_as_of`] is.
+    /// Reads use [`Consensus::staleness_bound`], which also survives a restart.
     #[must_use]
     pub fn staleness(&self) -> Option<Duration> {
         let fresh_as_of = self.fresh_as_of()?;

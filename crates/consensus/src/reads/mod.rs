@@ -2,4 +2,5 @@
 
 pub(crate) mod barrier;
 pub(crate) mod freshness;
+pub(crate) mod memory;
 pub(crate) mod snapshot;

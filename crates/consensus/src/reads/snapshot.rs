@@ -18,6 +18,7 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use crate::{
     Consensus,
     reads::barrier::{Barrier, BarrierError},
+    reads::memory::Moment,
     types::TypeConfig,
 };
 
@@ -54,7 +55,7 @@ pub trait Snapshots {
 /// An answer that may be older than its read allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooStale {
-    /// How far behind this node may be; unknown until it has applied a barrier.
+    /// How far behind this node may be; unknown without a barrier or a saved bound.
     pub staleness: Option<Duration>,
     /// What the read allows.
     pub bound: Duration,
@@ -64,7 +65,7 @@ impl fmt::Display for TooStale {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.staleness {
             Some(staleness) => write!(f, "this node may be {} ms behind", staleness.as_millis())?,
-            None => f.write_str("this node's staleness is unknown")?,
+            None => f.write_str("this node's staleness is unknown until it reaches a leader")?,
         }
         write!(f, ", the read allows {} ms", self.bound.as_millis())
     }
@@ -109,7 +110,7 @@ pub struct ReadSnapshot<V> {
     view: V,
     position: Position,
     /// Boot time as of which the snapshot is fresh, where known.
-    fresh_as_of: Option<Duration>,
+    fresh_as_of: Option<Moment>,
     staleness_max: Option<Duration>,
 }
 
@@ -124,10 +125,9 @@ impl<V> ReadSnapshot<V> {
         self.position
     }
 
-    /// How stale the snapshot is at this boot time, at most; unknown if this node had not applied a barrier when it was opened.
+    /// How stale the snapshot is at this boot time, at most; unknown if this node had no bound when it was opened.
     pub fn staleness(&self, boot_time: Duration) -> Option<Duration> {
-        let fresh_as_of = self.fresh_as_of?;
-        Some(boot_time.saturating_sub(fresh_as_of))
+        Some(self.fresh_as_of?.age(boot_time))
     }
 
     /// The same, if the read allows it: time has passed since the snapshot was opened.
@@ -272,7 +272,7 @@ where
         &self,
         staleness_max: Option<Duration>,
     ) -> Result<ReadSnapshot<S::View>, ReadRefusal<S::Fault>> {
-        let fresh_as_of = self.consensus.fresh_as_of();
+        let fresh_as_of = self.consensus.fresh_bound();
         let (view, position) = self.snapshots.open().map_err(ReadRefusal::Fault)?;
         Ok(ReadSnapshot {
             view,

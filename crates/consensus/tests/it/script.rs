@@ -12,11 +12,11 @@ use std::{
 };
 
 use banyan_consensus::{
-    BarrierError, BarrierWire, Clock as _, Consensus, LogAdapter, LogFloor, LogPolicy, Member,
-    OFFSET_MAX, Parts, PingWire, Preference, SnapshotHandle, StateMachine, SystemClock, Timing,
-    TokioRuntime, TypeConfig, Urgency,
+    BarrierError, BarrierWire, Clock as _, Confirmed, Consensus, LogAdapter, LogFloor, LogPolicy,
+    Member, OFFSET_MAX, Parts, PingWire, Preference, SnapshotHandle, StateMachine, SystemClock,
+    Timing, TokioRuntime, TypeConfig, Urgency,
 };
-use banyan_domain::{NodeId, Position, Timestamp};
+use banyan_domain::{NodeId, Timestamp};
 use banyan_storage::{FirstStart, Identity, StoreOptions, Stores};
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
@@ -278,7 +278,7 @@ impl BarrierWire for NobodyElse {
         _: u64,
         _: &Member,
         _: Urgency,
-    ) -> BoxFuture<'static, Result<Position, BarrierError>> {
+    ) -> BoxFuture<'static, Result<Confirmed, BarrierError>> {
         std::future::ready(Err(BarrierError::Stopped)).boxed()
     }
 }

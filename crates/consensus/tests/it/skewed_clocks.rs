@@ -265,6 +265,33 @@ async fn a_wrong_clock_that_was_heard_among_five_voters_does_not_count_among_thr
     assert!(time <= SystemClock.now().get(), "time was moved");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_clusters_time_follows_neither_a_wrong_learner_nor_an_outvoted_leader() {
+    let (cluster, clocks) = started(3, 1).await;
+    let time = |id| cluster.consensus(id).cluster_clock().clone();
+    until("all know the leader's time", || {
+        (1..=4).all(|id| time(id).offset_ms().is_some())
+    })
+    .await;
+    let leader = cluster.leader().await;
+    clocks[&4].set(-HOUR_MS);
+    clocks[&leader].set(HOUR_MS);
+    let (learner, jumped) = (cluster.consensus(4), SystemClock.boot_time());
+    until("a barrier follows the jump", || {
+        let is_confirmed = learner.fresh_as_of() > Some(jumped);
+        for id in 1..=4 {
+            let error = time(id).now().get() - SystemClock.now().get();
+            assert!(error.abs() < HOUR_MS / 2, "node {id}: {error} ms");
+        }
+        is_confirmed
+    })
+    .await;
+    for id in 1..=4 {
+        let is_wrong = id == 4 || id == leader;
+        assert_eq!(time(id).error_ms().is_some(), is_wrong, "node {id}");
+    }
+}
+
 /// Holds the leader's proposer when it first and when it last reads the clock for its next proposal, each time until a sender is dropped.
 async fn hold_proposer(cluster: &Cluster, clock: &SetClock) -> [mpsc::Sender<()>; 2] {
     const PROPOSALS: u32 = 100;

@@ -7,7 +7,7 @@ use banyan_consensus::network::{Links, Reloadable};
 use banyan_consensus::{Consensus, Preference, RawValues, StartOptions};
 use banyan_consensus::{loading, production};
 use banyan_domain::{NodeId, Timestamp};
-use banyan_service::clock::{SharedClock, SystemClock};
+use banyan_service::clock::SharedClock;
 use banyan_service::cluster::plan::member;
 use banyan_service::metrics::Metrics;
 use banyan_service::pipeline::admission::Gate;
@@ -27,7 +27,7 @@ use super::backups::Backups;
 use super::error::{Ended, StartError};
 use super::listeners::{Listeners, asynchronous};
 use super::opening::{Prerequisites, log_policy, open_stores, runtime, timing};
-use super::{examining, monitor, readings, sign_in, watch as watching};
+use super::{examining, monitor, readings, sign_in, time, watch as watching};
 use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
@@ -117,7 +117,8 @@ impl Node {
         raw_values: RawValues,
         faults: &mut FaultCell,
     ) -> Result<Self, StartError> {
-        let clock: SharedClock = Arc::new(SystemClock);
+        let node_clock = Arc::new(time::NodeClock::default());
+        let clock: SharedClock = node_clock.clone();
         let topology = config.topology();
         let node = config.node();
         let metrics = Arc::new(Metrics::new(topology.cluster(), node.name(), node.site()));
@@ -167,6 +168,7 @@ impl Node {
             clock_offset_max: banyan_consensus::OFFSET_MAX,
             raw_values,
         }))?;
+        node_clock.start(&consensus, &stores);
         if stores.log.read_vote().is_some() {
             raft.block_on(follow_move(&config, &consensus));
         }
@@ -330,6 +332,9 @@ impl Node {
             // A restart then replays less; what is not flushed is in the log.
             if let Err(fault) = stores.state.flush().wait() {
                 tracing::error!(%fault, "the state was not flushed");
+            }
+            if let Err(error) = time::save(&users.0, &stores) {
+                tracing::warn!(%error, "cannot save the staleness bound");
             }
             // This waits for a rotation, whose token may hang.
             if let Err(cause) = banyan_storage::internal::repair_key_ring(&stores) {

@@ -16,6 +16,7 @@ mod repair;
 mod repository;
 mod restart;
 mod sign_in;
+mod time;
 mod watch;
 
 pub use assembly::{Node, NodeConsensus};

@@ -35,6 +35,7 @@ pub(super) fn jobs(
         super::restart::job(config),
         super::repair::voters_job(),
         super::repair::job(config),
+        super::time::job(),
     ]);
     let encryption = config.encryption.as_ref();
     jobs.extend(encryption.map(|it| keys::job(it.rewrite_rate.0)));

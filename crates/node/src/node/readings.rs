@@ -30,6 +30,7 @@ pub(super) fn refresh(
     let offsets = consensus.clock_offsets().into_iter();
     metrics.set_voter_clocks(offsets.map(|(node, offset)| (node.get(), offset)));
     metrics.set_staleness(consensus.staleness());
+    metrics.set_clock_offset(consensus.cluster_clock().offset_ms());
     // A store that has failed keeps its last figures; the fault itself is in the log and in `/livez`.
     if let Ok(view) = stores.state.view()
         && let (Ok(counters), Ok(applied)) = (view.counters(), view.applied())

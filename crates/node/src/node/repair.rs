@@ -186,6 +186,8 @@ pub(super) async fn before_start(config: &NodeConfig) -> Result<(), StartError> 
     let now = SystemClock.now_ms();
     let stores = Stores::open_for_repair(path, &identity(config), &options, now)?;
     tracing::warn!("the damaged state was set aside");
+    // If this fails, the bound is still used only once the replacement has reached its position.
+    let _ = super::time::file(path).write(&None);
     let node = NodeId(config.node().id().get());
     let (mut repaired, mut logged) = (install_replacement(&stores, node).await.ok(), None);
     while repaired.is_none() {

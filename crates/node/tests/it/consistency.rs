@@ -413,6 +413,28 @@ fn a_leader_that_is_cut_off_promises_nothing_new_and_its_tokens_hold_after_the_c
 }
 
 #[test]
+fn a_staleness_bound_survives_restarts_without_a_leader() {
+    let mut cluster = TestCluster::start(4);
+    let seen = write(&cluster, cluster.leader(), 1);
+    wait_until_seen(&cluster, LEARNER, &seen);
+    wait_until_fresh(&cluster, LEARNER, &seen);
+    (0..=LEARNER).rev().for_each(|node| cluster.stop(node));
+    let stopped = std::time::Instant::now();
+    // The second start has only what the first one recalled.
+    for _ in 0..2 {
+        cluster.restart(LEARNER);
+        cluster.wait_until(LEARNER, "it knows its staleness", |status| {
+            status.conditions.iter().any(|it| it.name == "stale")
+        });
+        let least = stopped.elapsed().as_millis() as u64;
+        let within = |bound| read(&cluster, LEARNER, &seen.pin, local(Some(bound)));
+        let answer = within(Duration::from_secs(3_600)).unwrap();
+        assert!(answer.as_of.unwrap().staleness_ms >= Some(least));
+        cluster.stop(LEARNER);
+    }
+}
+
+#[test]
 fn without_any_leader_every_node_says_so() {
     let cluster = TestCluster::start(4);
     let leader = cluster.leader();

@@ -92,7 +92,8 @@ fn a_node_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
 }
 
 #[test]
-fn a_voter_that_does_not_replicate_does_not_count_and_a_lone_restart_has_unknown_staleness() {
+fn a_voter_that_does_not_replicate_does_not_count_and_a_lone_restart_without_a_saved_bound_says_so()
+{
     let mut cluster = TestCluster::start(3);
     cluster.stop(0);
     submit(
@@ -114,7 +115,9 @@ fn a_voter_that_does_not_replicate_does_not_count_and_a_lone_restart_has_unknown
         others.any(|it| has(&it, "voter_stalled") && it.survival_now.starts_with("not held"))
     });
 
+    let directory = service(&cluster, 0).stores.directory().to_owned();
     (0..3).for_each(|index| cluster.stop(index));
+    fs::write(directory.join("freshness.json"), "damaged").unwrap();
     fs::write(&path, config).unwrap();
     cluster.restart(0);
     cluster.run(assert_reported(

@@ -145,7 +145,7 @@ pub(crate) async fn status(
         last_log_term: last_log_term(service)?,
         incarnation: service.consensus.incarnation(),
         conditions: service.health().reported(),
-        clock_ms: service.clock.now_ms(),
+        clock_ms: service.consensus.cluster_clock().local().get(),
         backup_repository: backups.repository,
         last_backup_ms: backups.newest_ms.unwrap_or(0),
         evidence: Some(Box::new(Evidence::clone(&service.evidence()))),

@@ -107,7 +107,9 @@ pub(crate) async fn disturb_disk(
     check_disturbance(request)?;
     let disk = service.stores.disk().clone();
     if request.full {
-        let until = service.clock.now_ms() + request.for_ms.cast_signed();
+        // The next start compares this with the machine's clock.
+        let now = service.consensus.cluster_clock().local();
+        let until = now.get() + request.for_ms.cast_signed();
         let recorded = drill_full_until(service.stores.directory()).write(&until);
         recorded.map_err(|error| ErrorDetail::new(Code::StorageFault, error.to_string()))?;
         tracing::warn!(for_ms = request.for_ms, "the disk is full for a drill");

@@ -24,7 +24,7 @@ const VIET_NAM_OFFSET_MS: i64 = 7 * HOUR_MS;
 const TRACK_PERIOD: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The registry's time beside this node's clock.
+/// The registry's time beside this machine's own clock, with which a leader stamps entries.
 #[derive(Clone, Copy)]
 pub(crate) struct Times {
     registry: i64,
@@ -36,7 +36,7 @@ impl Times {
         let applied = service.stores.state.applied();
         Self {
             registry: applied.map_or(0, |applied| applied.time.get()),
-            clock: service.clock.now_ms(),
+            clock: service.consensus.cluster_clock().local().get(),
         }
     }
 

@@ -92,12 +92,11 @@ impl Service {
             health.add(Check::WRITES_RELAYED, voter.name);
         }
         // A node confirms its state every two heartbeats, even without reads.
-        match self.consensus.staleness() {
-            None => health.add(Check::STALENESS_UNKNOWN, ""),
-            Some(age) if age >= topology.timing().election_max => {
-                health.add(Check::STALE, format!("up to {age:.1?} old"));
+        if !self.is_fresh() {
+            match self.consensus.staleness_bound() {
+                None => health.add(Check::STALENESS_UNKNOWN, ""),
+                Some(age) => health.add(Check::STALE, format!("up to {age:.1?} old")),
             }
-            Some(_) => {}
         }
     }
 
@@ -120,11 +119,17 @@ impl Service {
         if let Some(damage) = seen.damage.as_ref().or(state_damage.as_ref()) {
             health.add(Check::STORE_DAMAGED, damage);
         }
+        let clock = self.consensus.cluster_clock();
+        if let Some(error) = clock.error_ms() {
+            let side = if error > 0 { "ahead" } else { "behind" };
+            let seconds = error.unsigned_abs() / 1000;
+            health.add(Check::CLOCK_WRONG, format!("{seconds} s {side}"));
+        }
         if seen.has_loss_report {
             health.add(Check::WRITES_LOST, "");
         }
         if let Some(time) = seen.repaired_ms
-            && self.clock.now_ms().abs_diff(time) < REPAIR_WARNING_MS
+            && clock.local().get().abs_diff(time) < REPAIR_WARNING_MS
         {
             let time = banyan_wire::json::timestamp(time);
             health.add(Check::RECENTLY_REPAIRED, time.unwrap_or_default());

@@ -37,6 +37,8 @@ macro_rules! health_conditions {
                 "the age of this node's state is unknown";
             TIME_AHEAD "time_ahead" Nothing Warning Writes "runbooks/clock-jump.md"
                 "new records are dated in the future";
+            CLOCK_WRONG "clock_wrong" Nothing Warning Nodes "runbooks/clock-jump.md"
+                "this node's clock is more than 5 seconds from the cluster's time";
             CERTIFICATE_EXPIRING "certificate_expiring" Nothing Warning Nodes "certificates.md"
                 "a certificate or CA has less than 30 days left";
             ADDRESS_MISMATCH "address_mismatch" Nothing Warning Nodes "runbooks/address-change.md"
