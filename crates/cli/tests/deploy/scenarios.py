@@ -208,11 +208,13 @@ def adopted():
     follow_the_old_guide(authority)
     office, before = Office(), pids(*VOTERS)
 
-    step("adopting restarts no voter, and takes the image key from the province")
+    step("adopting restarts no voter, and takes the image key and the voters' credentials from the province")
+    assert "voters' credentials" in sh("banyan deploy plan", 2)
+    sh("cp secrets/s3.credentials secrets/province.credentials; sed -i /^backup.cred/s/s3.cred/province.cred/ n4.toml")
     assert outcomes(banyan("deploy plan")) == {"n4": "pending"}
     assert outcomes(banyan("deploy apply")) == {"n4": "done"}
     assert pids(*VOTERS) == before
-    assert on(4, "ls /etc/banyan/secrets").split() == ["backup.key", "s3.credentials"]
+    assert on(4, "ls /etc/banyan/secrets").split() == ["backup.key", "province.credentials"]
     nothing_changes(*VOTERS, 4)
 
     step("a province that is added to release 0.4.0 can write")
@@ -247,18 +249,19 @@ def adopted():
     before = pids(*VOTERS)
     assert "voters' backup key" not in sh("banyan deploy apply")
     assert pids(*VOTERS) == before
-    assert on(4, "ls /etc/banyan/secrets").split() == ["backup-provinces.key", "s3.credentials"]
+    assert on(4, "ls /etc/banyan/secrets").split() == ["backup-provinces.key", "province.credentials"]
 
     step("a new province that is offline is reported, and done by the next run")
     shutil.copy(authority, "secrets/s3-ca.pem")
-    append("topology.toml", f'{province(5)}\n[deploy.sites.ha-tinh]{STORES}backup.ca_file = "secrets/s3-ca.pem"\n')
+    stores = STORES.replace("s3.credentials", "province.credentials", 1)
+    append("topology.toml", f'{province(5)}\n[deploy.sites.ha-tinh]{stores}backup.ca_file = "secrets/s3-ca.pem"\n')
     before = pids(*VOTERS, 4)
     sh("lab dark 5")
     assert "unreachable" in problems(banyan("deploy apply", 8), "n5")
     sh("lab light 5")
     assert outcomes(banyan("deploy apply")) == {"n5": "done"}
     assert pids(*VOTERS, 4) == before
-    assert on(5, "ls /etc/banyan/secrets").split() == ["backup-provinces.key", "s3-ca.pem", "s3.credentials"]
+    assert on(5, "ls /etc/banyan/secrets").split() == ["backup-provinces.key", "province.credentials", "s3-ca.pem"]
     status, text = request("192.0.2.5:7605", "/readyz", who="registrar@ha-tinh")
     assert status == 200, text
 

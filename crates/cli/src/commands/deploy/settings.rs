@@ -139,6 +139,7 @@ impl Settings {
             }
             configs.insert(name.to_owned(), config);
         }
+        check_separate_credentials(&topology, &configs)?;
         let package = section.package;
         Ok(Self {
             topology,
@@ -179,9 +180,34 @@ pub(super) fn is_province(topology: &Topology, node: &Node) -> bool {
         .is_some_and(|it| it.role() == SiteRole::Province)
 }
 
-/// Merges tables key by key. Another source of the master key replaces the previous one.
+/// With the voters' S3 credentials, a province could delete the backups.
+fn check_separate_credentials(
+    topology: &Topology,
+    configs: &BTreeMap<String, Config>,
+) -> Result<(), Failure> {
+    let credentials = |node: &Node| {
+        let files = configs[node.name()].files();
+        let files = files.filter(|(key, _)| key.ends_with(".credentials_file"));
+        Vec::from_iter(files.map(|(_, path)| path.to_owned()))
+    };
+    let voters = topology.nodes().iter().filter(|it| it.is_voter());
+    let central = Vec::from_iter(voters.flat_map(credentials));
+    for node in topology.nodes() {
+        if is_province(topology, node) && credentials(node).iter().any(|it| central.contains(it)) {
+            return Err(Failure::usage(format!(
+                "the configuration of {}: backup.credentials_file would copy the voters' \
+                 credentials to this province; give it its own in [deploy.sites.{}]",
+                node.name(),
+                node.site()
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Merges tables key by key. Another source of the master key, or none, replaces the previous one.
 fn overlay(table: &mut Table, over: &Table) {
-    const KEY_SOURCES: [&str; 3] = ["key_file", "credential", "pkcs11"];
+    const KEY_SOURCES: [&str; 4] = ["key_file", "credential", "pkcs11", "plain_text"];
     for (key, value) in over {
         match (table.get_mut(key), value) {
             (Some(Value::Table(inner)), Value::Table(value)) => {
@@ -415,14 +441,31 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn a_province_never_gets_the_voters_credentials() {
+        let file = "backup.credentials_file = 'a'";
+        for text in [
+            format!("[deploy.settings]\n{file}"),
+            format!("[deploy.settings]\nbackup.url = 's3://backups'\n{file}"),
+            format!("[deploy.sites.central]\n{file}\n[deploy.nodes.n4]\n{file}"),
+        ] {
+            let message = settings(&text).err().unwrap().message;
+            assert!(message.contains("n4: backup.credentials_file"), "{message}");
+        }
+    }
+
+    #[test]
+    fn plain_text_replaces_the_master_key_of_the_template() {
+        let settings = settings("[deploy.nodes.n4]\nencryption.plain_text = true").unwrap();
+        assert_eq!(settings.configs["n4"].text("encryption.key_file"), None);
+    }
+
+    #[test]
     fn a_province_gets_a_common_secret_only_if_it_uses_it() {
         let (s3, oidc) = (
             "backup.credentials_file",
             "oidc.officers.client_secret_file",
         );
         for (key, own, expected) in [
-            (s3, "", Some("common")),
-            (s3, "backup.url = 's3://backups'", Some("common")),
             (s3, "backup.url = '/mnt/backups'", None),
             (s3, "backup.credentials_file = 'own'", Some("own")),
             (oidc, "", None),
