@@ -65,6 +65,8 @@ pub struct Agent {
     log_ms: AtomicI64,
     access_ms: AtomicI64,
     restoring_access: AtomicBool,
+    /// Whether the operator's latest request to restore access records accepts their loss.
+    accepts_lost_records: AtomicBool,
     known: std::sync::Mutex<Known>,
 }
 
@@ -118,6 +120,7 @@ impl Agent {
             log_ms: AtomicI64::new(0),
             access_ms: AtomicI64::new(SystemClock.now().get()),
             restoring_access: AtomicBool::new(is_restoring),
+            accepts_lost_records: AtomicBool::new(false),
             known: std::sync::Mutex::new(known),
         })
     }

@@ -168,8 +168,24 @@ impl Client {
         endpoint: &str,
         name: &str,
     ) -> Result<Read<v1::RunJobResponse>, CallError> {
+        let request = v1::RunJobRequest {
+            name: name.into(),
+            ..Default::default()
+        };
+        self.run_job_with(endpoint, &request).await
+    }
+
+    /// As [`Client::run_job`], with the job's options.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn run_job_with(
+        &self,
+        endpoint: &str,
+        request: &v1::RunJobRequest,
+    ) -> Result<Read<v1::RunJobResponse>, CallError> {
         read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::RunJobRequest { name: name.into() }, time);
+            let request = timed(request.clone(), time);
             Ok(ClusterJobsClient::new(link.channel())
                 .run_job(request)
                 .await?

@@ -27,6 +27,8 @@ pub struct Created {
 pub struct Participants {
     /// The node that uploads the state.
     pub source: String,
+    /// The URL of the repository in use, if a voter reports one.
+    pub repository: Option<String>,
     /// Each member, and why it cannot take part.
     members: BTreeMap<String, Option<&'static str>>,
 }
@@ -47,8 +49,13 @@ impl Participants {
             .members
             .iter()
             .map(|member| (member.node.clone(), absence(&member.node, nodes, &answers)));
+        let mut urls = [source]
+            .into_iter()
+            .chain(&answers)
+            .map(|it| &it.backup_repository);
         Some(Self {
             source: source.node.clone(),
+            repository: urls.find(|it| !it.is_empty()).cloned(),
             members: members.collect(),
         })
     }

@@ -16,8 +16,13 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 ///
 /// # Errors
 /// The node refused, stopped answering or restarted.
-pub async fn run(operator: &Client, node: &str, name: &str) -> Result<v1::Job, String> {
-    let (began, started) = (Instant::now(), Box::pin(operator.run_job(node, name)).await);
+pub async fn run(
+    operator: &Client,
+    node: &str,
+    job: &v1::RunJobRequest,
+) -> Result<v1::Job, String> {
+    let (name, began) = (job.name.as_str(), Instant::now());
+    let started = Box::pin(operator.run_job_with(node, job)).await;
     let (request, mut heard) = (
         started.map_err(|it| reason(&it))?.answer.request,
         Instant::now(),

@@ -13,6 +13,7 @@ use futures::future::BoxFuture;
 use crate::jobs::{Job, Outcome, Placement};
 use crate::{CallContext, Service};
 
+pub(crate) const ACCESS_RESTORE: &str = "access-restore";
 const HOUR: Duration = Duration::from_secs(3_600);
 /// For work that reads or writes a whole backup.
 const LONG: Duration = Duration::from_secs(7 * 24 * 3_600);
@@ -71,7 +72,7 @@ impl Service {
                 (120 * interval).min(HOUR),
                 Agent::merge,
             ),
-            job("access-restore", Voters, retry, Agent::restore_access).first_after(Duration::ZERO),
+            job(ACCESS_RESTORE, Voters, retry, Agent::restore_access).first_after(Duration::ZERO),
             job("image-restore", Voters, retry, restore_images).first_after(Duration::ZERO),
         ]
     }

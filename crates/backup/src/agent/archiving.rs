@@ -111,13 +111,19 @@ impl Agent {
         self.restoring_access.load(Ordering::Relaxed)
     }
 
+    /// Sets whether the next requested run of [`Agent::restore_access`] gives up damaged records.
+    pub fn accept_lost_records(&self, accepts: bool) {
+        self.accepts_lost_records.store(accepts, Ordering::SeqCst);
+    }
+
     /// Reads the access records that a restore has left for later. Damage keeps the work pending,
-    /// unless an operator `requested` the run and so accepts the loss.
+    /// unless an operator has accepted the loss.
     pub fn restore_access(&self, requested: bool) -> BoxFuture<'_, Result<bool>> {
         Box::pin(async move {
             if !requested && !self.is_restoring_access() {
                 return Ok(false);
             }
+            let accepts = requested && self.accepts_lost_records.swap(false, Ordering::SeqCst);
             let repository = self.required_repository().await?;
             let stores = &self.replica.stores;
             repository
@@ -126,13 +132,18 @@ impl Agent {
                 .await?;
             let chains = repository.chains(Default::default()).await?;
             let (_, mut damage) = repository.load_chains(&chains, &stores.access).await?;
-            if requested || damage.is_empty() {
-                stores.access_restore().write(&false).map_err(local)?;
-                self.restoring_access.store(false, Ordering::Relaxed);
+            if let Some(cause) = damage.pop() {
+                if !accepts {
+                    return Err(BackupError::Damaged(format!(
+                        "{cause}; put it back, or run `banyan job run access-restore \
+                         --accept-lost-records`"
+                    )));
+                }
+                tracing::warn!(cause, "an operator has accepted the loss of access records");
             }
-            damage
-                .pop()
-                .map_or(Ok(true), |cause| Err(BackupError::Damaged(cause)))
+            stores.access_restore().write(&false).map_err(local)?;
+            self.restoring_access.store(false, Ordering::Relaxed);
+            Ok(true)
         })
     }
 }

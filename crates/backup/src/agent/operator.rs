@@ -82,7 +82,7 @@ impl Agent {
             }
             (response.backup, response.report) = (Some(backup), encode(report)?);
         }
-        if request.follow {
+        if request.follow && (request.move_archive || !self.uses_another(target).await?) {
             self.follow(target).await?;
         }
         if replica.voter {

@@ -48,6 +48,15 @@ impl Agent {
         }
     }
 
+    /// Whether a repository is in use, and is not this one.
+    pub(super) async fn uses_another(&self, target: &BackupTarget) -> Result<bool> {
+        let Some(in_use) = self.target()? else {
+            return Ok(false);
+        };
+        let is_elsewhere = target.url.starts_with("s3://") && in_use.endpoint != target.endpoint;
+        Ok(is_elsewhere || !is_same_place(&in_use.url, &target.url).await)
+    }
+
     fn followed(&self) -> Result<BackupTarget> {
         let replicated = facts(&self.replica.consensus).repository.clone();
         followed(&self.settings, &self.replica.stores, replicated)

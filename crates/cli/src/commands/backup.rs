@@ -19,7 +19,7 @@ use crate::output::{table, text_of};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Back up a running cluster, and archive its log to the same repository from then on
+    /// Back up a running cluster; the first backup also starts archiving to its repository
     Create(create::Create),
     /// List the backups in a repository
     List(Access),

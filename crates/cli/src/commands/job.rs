@@ -30,6 +30,9 @@ pub(crate) enum Command {
         /// Name of the job, as in `banyan job list`
         #[arg(value_name = "JOB")]
         name: String,
+        /// Let access-restore end without the access records that are damaged in the repository
+        #[arg(long)]
+        accept_lost_records: bool,
         /// Only show where it would run
         #[arg(long)]
         dry_run: bool,
@@ -101,7 +104,12 @@ async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit)
     } else {
         Exit::Partial
     };
-    if let Command::Run { name, dry_run } = command {
+    if let Command::Run {
+        name,
+        accept_lost_records,
+        dry_run,
+    } = command
+    {
         let name = name.as_str();
         if shape.jobs.iter().all(|it| it.name != name) {
             let cause = match session.node {
@@ -125,7 +133,11 @@ async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit)
             return Err(Failure::new(Exit::Unavailable, cause).with_next("banyan job list"));
         }
         if !dry_run {
-            let results = join_all(shape.jobs.iter().map(|it| run_on(session, it))).await;
+            let request = v1::RunJobRequest {
+                name: name.to_owned(),
+                accept_lost_records: *accept_lost_records,
+            };
+            let results = join_all(shape.jobs.iter().map(|it| run_on(session, it, &request))).await;
             exit = conclude(&mut shape, results);
         }
     }
@@ -133,8 +145,12 @@ async fn carry_out(session: &Session, command: &Command) -> Result<(Shape, Exit)
 }
 
 /// Runs a job on the node that listed it, and returns its status afterwards.
-async fn run_on(session: &Session, listed: &Job) -> Result<v1::Job, String> {
-    let cause = match jobs::run(&session.client, &listed.node, &listed.name).await {
+async fn run_on(
+    session: &Session,
+    listed: &Job,
+    request: &v1::RunJobRequest,
+) -> Result<v1::Job, String> {
+    let cause = match jobs::run(&session.client, &listed.node, request).await {
         Ok(ended) => return Ok(ended),
         Err(cause) => cause,
     };

@@ -216,7 +216,11 @@ async fn rot(
         flushed.map_err(|source| DrillError::Call { what, source })?;
         cluster.flip_bit(node)?;
         observer.note(&format!("one bit flipped in the state of {node}"));
-        let scrub = banyan_operator::jobs::run(&operator, node, "scrub").await;
+        let job = banyan_wire::v1::RunJobRequest {
+            name: "scrub".into(),
+            ..Default::default()
+        };
+        let scrub = banyan_operator::jobs::run(&operator, node, &job).await;
         if !scrub.is_ok_and(|it| !it.failing) || cluster.repairs(node) != repairs {
             break;
         }

@@ -283,10 +283,11 @@ fn a_requested_run_that_a_move_cuts_short_does_not_make_its_node_unhealthy() {
     };
 
     wait_for("the job is active", |it| it.active);
-    let name = "endless".to_owned();
-    cluster
-        .run(client.clone().run_job(RunJobRequest { name }))
-        .unwrap();
+    let request = RunJobRequest {
+        name: "endless".into(),
+        ..Default::default()
+    };
+    cluster.run(client.clone().run_job(request)).unwrap();
     cluster.lead(2);
     let ended = wait_for("the run ends", |it| it.served_request == 1);
     assert!(ended.failing && !ended.active, "{ended:?}");

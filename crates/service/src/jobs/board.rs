@@ -9,6 +9,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use crate::backup::ACCESS_RESTORE;
 use crate::{CallContext, Service};
 
 /// A frequent job may fail for this long, as it does in every election, before that is reported.
@@ -100,6 +101,17 @@ pub(crate) async fn run_job(
     _: &CallContext,
     request: &v1::RunJobRequest,
 ) -> Result<v1::RunJobResponse, ErrorDetail> {
+    if request.name == ACCESS_RESTORE {
+        if let Some(agent) = &service.backups {
+            agent.accept_lost_records(request.accept_lost_records);
+        }
+    } else if request.accept_lost_records {
+        let rule = format!("applies only to the job {ACCESS_RESTORE}");
+        return Err(ErrorDetail::of_faults(&[Fault::new(
+            "accept_lost_records",
+            rule,
+        )]));
+    }
     let Some(request) = service.jobs.request(&request.name) else {
         let slots = service.jobs.slots();
         let active = slots.iter().filter(|(_, slot)| slot.status().active);

@@ -25,9 +25,12 @@ pub(crate) struct Create {
     /// Upload everything, even what the repository already has
     #[arg(long)]
     full: bool,
-    /// Take a one-off backup, without moving continuous archiving to this repository
+    /// Do not start continuous archiving, even if the cluster has no repository yet
     #[arg(long)]
     no_archive: bool,
+    /// Move continuous archiving and the schedule from the repository in use to this one
+    #[arg(long, requires = "to", conflicts_with = "no_archive")]
+    move_archive: bool,
     /// Use the repository for this cluster although it holds another history, or has vanished
     #[arg(long)]
     take_over: bool,
@@ -63,7 +66,15 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         return Err(Failure::new(Exit::Unavailable, "no voter is reachable"));
     };
     nodes.source = session.node.unwrap_or(nodes.source);
-    let target = Some(arguments.s3.target(arguments.to.as_deref()));
+    let target = arguments.s3.target(arguments.to.as_deref());
+    let other = (nodes.repository.as_deref()).filter(|it| {
+        !target.url.is_empty() && it.trim_end_matches('/') != target.url.trim_end_matches('/')
+    });
+    let archiving = other.map(|other| match arguments.move_archive {
+        true => format!("Archiving moves here from {other}."),
+        false => format!("Archiving stays in {other}; --move-archive moves it."),
+    });
+    let target = Some(target);
     if arguments.dry_run {
         let mut state = None;
         if arguments.take_over {
@@ -85,14 +96,17 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         };
         global.output().answer(&plan, || {
             let first = format!("Would back up from {}.", nodes.source);
-            text_of([first].into_iter().chain(state.iter().flat_map(describe)))
+            let lines = [first].into_iter().chain(archiving.clone());
+            text_of(lines.chain(state.iter().flat_map(describe)))
         });
         return Ok(Exit::Done);
     }
     let request = RunBackupRequest {
         target,
         full: arguments.full,
-        follow: !arguments.no_archive,
+        // Nodes of release 0.4 follow wherever they are told to.
+        follow: arguments.move_archive || !arguments.no_archive && other.is_none(),
+        move_archive: arguments.move_archive,
         take_over: arguments.take_over,
         accept_lost_images: arguments.accept_lost_images,
         ..Default::default()
@@ -123,6 +137,7 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
             backup.image_count,
             HumanBytes(backup.uploaded_bytes)
         ));
+        lines.extend(archiving.clone());
         let lost = if response.losses_accepted {
             format!("It lacks {missing} images whose loss an operator has accepted.")
         } else {
