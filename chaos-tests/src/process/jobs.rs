@@ -31,7 +31,7 @@ pub(super) fn schedule(layout: &Layout, nodes: &[String], minutes: f64) -> Resul
     fs::create_dir_all(&repository).context("cannot create the backup repository")?;
     for node in nodes {
         let file = layout.node_config(node);
-        let config = fs::read_to_string(&file)?;
+        let config = fs::read_to_string(&file)?.replace("declined = true\n", "");
         let (before, after) = config
             .split_once("[backup]\n")
             .context("a node has no [backup] section")?;

@@ -143,8 +143,9 @@ async fn kills_and_power_cuts_during_conversion_and_rotation_lose_nothing() {
             let key = cluster.layout().master_key(node);
             if round == 0 {
                 let config = cluster.layout().node_config(node);
-                let section = "\n[encryption]\nkey_file = 'master.key'\nrewrite_rate = '1 MiB'\n";
-                fs::write(&config, fs::read_to_string(&config).unwrap() + section).unwrap();
+                let keyed = "key_file = 'master.key'\nrewrite_rate = '1 MiB'";
+                let text = fs::read_to_string(&config).unwrap();
+                fs::write(&config, text.replace("plain_text = true", keyed)).unwrap();
             }
             if round % 3 == 0 {
                 fs::write(key, format!("{:064x}", round + 1)).unwrap();

@@ -65,6 +65,8 @@ pub struct Options {
     pub lifetime: Lifetime,
     /// Lines added to each node's configuration, for instance `[storage]` and its keys.
     pub extra_config: String,
+    /// Whether a new cluster's nodes get `backup.declined`.
+    pub declines_backups: bool,
     /// What is particular to some nodes, by name.
     pub particular: BTreeMap<String, Particular>,
     /// Where data directories stand; `None`: under `directory`.
@@ -85,6 +87,7 @@ impl Options {
             ports: PortPolicy::Topology,
             lifetime: Lifetime::WithStarter,
             extra_config: String::new(),
+            declines_backups: true,
             particular: BTreeMap::new(),
             data_root: None,
             simulated: BTreeSet::new(),

@@ -24,7 +24,7 @@ use crate::cluster::drills::Drills;
 use crate::cluster::verification::Verifications;
 use crate::commands::quota::RegistrationQuota;
 use crate::directory::{limits::Rates, usage::Usage};
-use crate::health::{Findings, Observations};
+use crate::health::{Findings, Observations, Waivers};
 use crate::metrics::Metrics;
 use crate::operation::Operation;
 use crate::persons::scan::HeldScans;
@@ -103,6 +103,7 @@ pub struct Service {
     pub(crate) claims: Arc<crate::lists::claims::Claims>,
     pub(crate) outbox: Arc<crate::outbox::queue::Queue>,
     pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
+    pub(crate) waivers: Waivers,
     /// Whether the data comes from `backup restore --test`.
     pub(crate) test_copy: bool,
     /// The time within which the copies of every image are checked.
@@ -150,6 +151,7 @@ impl Service {
             card_tasks: Arc::default(),
             images: images.map(Arc::new),
             backups: None,
+            waivers: Waivers::default(),
             signer: None,
             documents: Arc::default(),
             drill_reports: None,

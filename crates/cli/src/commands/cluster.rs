@@ -118,7 +118,11 @@ pub(super) struct Prepared {
 }
 
 fn prepare(global: &Global, arguments: Prepare) -> Result<Exit, Failure> {
-    let options = Options::new(arguments.topology, arguments.dir);
+    // These files are there to be edited, and to take real data.
+    let options = Options {
+        declines_backups: false,
+        ..Options::new(arguments.topology, arguments.dir)
+    };
     let cluster = LocalCluster::prepare_with(&options, !arguments.no_encryption)
         .map_err(|error| cluster_failure(&error))?;
     let topology = cluster.topology();

@@ -284,7 +284,7 @@ fn configure_services(release: &Release, cluster: &mut LocalCluster, folder: &Pa
 
     let config = read(&layout.node_config(NODE))
         .replace("../../topology.toml", "topology.toml")
-        .replace("[backup]\n", "[backup]\nurl = '../../../repo'\n");
+        .replace("declined = true", "url = '../../../repo'");
     fs::write(layout.node_config(NODE), config + SERVICES).unwrap();
     cluster.add_abis().unwrap();
 

@@ -164,7 +164,7 @@ async fn a_plain_cluster_has_them_all_until_it_is_given_keys_also_after_a_restor
     // One node at a time, so plain and encrypted nodes share the cluster.
     for node in cluster.node_names() {
         let config = cluster.layout().node_config(&node).display().to_string();
-        let add = format!("printf '[encryption]\\nkey_file = \"master.key\"\\n' >>{config}");
+        let add = format!("sed -i 's/^plain_text.*/key_file = \"master.key\"/' {config}");
         desk.types(&format!("{add} && banyand new-key --config {config}"))
             .ends_with(0);
         cluster.kill_node(&node).await.unwrap();

@@ -26,6 +26,7 @@ pub(super) struct RawBackup {
     verify_every: Option<Value>,
     max_age: Option<Value>,
     keep: Option<Value>,
+    declined: Option<Value>,
 }
 
 impl RawBackup {
@@ -45,7 +46,20 @@ impl RawBackup {
         it
     }
 
-    pub(super) fn read(self, reader: &mut Reader<'_>) -> Option<Settings> {
+    pub(super) fn is_declined(&self, reader: &mut Reader<'_>) -> bool {
+        let (key, value) = ("backup.declined", self.declined.as_ref());
+        let is_declined = reader.flag(key, value);
+        if is_declined && self.url.is_some() {
+            reader.fault(key, value, "cannot be combined with backup.url");
+        }
+        is_declined
+    }
+
+    /// A node that declines backups needs a key only to take one on request.
+    pub(super) fn read(self, is_declined: bool, reader: &mut Reader<'_>) -> Option<Settings> {
+        if is_declined && self.key_file.is_none() {
+            return None;
+        }
         let base = reader.base;
         let mut text = |key, value: Option<Value>| {
             value

@@ -18,6 +18,7 @@ pub(super) struct RawEncryption {
     pkcs11: Option<RawToken>,
     previous: Option<RawSource>,
     rewrite_rate: Option<Value>,
+    plain_text: Option<Value>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -45,6 +46,19 @@ pub(crate) struct EncryptionSettings {
 }
 
 impl RawEncryption {
+    pub(super) fn is_plain_text(&self, reader: &mut Reader<'_>) -> bool {
+        let (key, value) = ("encryption.plain_text", self.plain_text.as_ref());
+        let is_plain = reader.flag(key, value);
+        let has_key = self.key_file.is_some()
+            || self.credential.is_some()
+            || self.pkcs11.is_some()
+            || self.previous.is_some();
+        if is_plain && has_key {
+            reader.fault(key, value, "cannot be combined with a master key");
+        }
+        is_plain
+    }
+
     pub(super) fn read(
         self,
         file: &Path,

@@ -8,6 +8,7 @@ use banyan_storage::MasterKey;
 
 use super::NodeConfig;
 use super::encryption::EncryptionSettings;
+use super::node_config::NO_ENCRYPTION;
 use crate::certificates::{Credentials, PemFiles};
 use crate::logging::chain;
 use crate::master_key::Source;
@@ -46,6 +47,7 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
         report.faults.push(format!("oidc: {error}"));
     }
     report.warnings.extend(super::loopback_warning(config));
+    check_omissions(config, &mut report);
     let directory = config.tls().dir();
     // Configuration files are also checked on machines that must not have the node's keys.
     if matches!(directory.try_exists(), Ok(false)) {
@@ -77,6 +79,23 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
     report
 }
 
+fn check_omissions(config: &NodeConfig, report: &mut KeyReport) {
+    if let Err(error) = config.check_new_directory() {
+        report.faults.push(format!("encryption: {error}"));
+    } else if config.omits_encryption() {
+        let warning = format!("this node reports a critical condition: {NO_ENCRYPTION}");
+        report.warnings.push(warning);
+    }
+    let has_url = (config.backup.as_ref()).is_some_and(|it| !it.target.url.is_empty());
+    if config.node().is_voter() && !has_url && !config.waivers.backups {
+        report.warnings.push(
+            "a cluster with persons and no backup repository is critical; set backup.url, or \
+             backup.declined = true"
+                .into(),
+        );
+    }
+}
+
 fn check_master_key(config: &NodeConfig, report: &mut KeyReport) {
     let master = config.master_key();
     let is_credential =
@@ -92,9 +111,7 @@ fn check_master_key(config: &NodeConfig, report: &mut KeyReport) {
         Some(Ok(())) => report
             .warnings
             .extend(master.as_ref().and_then(|it| it.warning())),
-        None => report.warnings.push(
-            "there is no [encryption] section, so this node does not encrypt its data".into(),
-        ),
+        None => {}
     }
     // Another user may not be able to look into it.
     if std::fs::read_dir(config.data_dir()).is_ok()

@@ -2,7 +2,8 @@
 //!
 //! Raw text becomes `raw::RawNodeConfig` (serde), which becomes [`NodeConfig`] (private fields). Every fault is
 //! reported, not the first. A wrong value always refuses; an unknown key refuses in `config check` and only
-//! warns at start, so that a rollback in a distant province is not blocked by a newer file.
+//! warns at start, so that a rollback in a distant province is not blocked by a newer file. One that
+//! concerns a section that guards data always refuses.
 
 #![expect(
     clippy::disallowed_methods,

@@ -4,17 +4,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use banyan_domain::FeatureLevel;
+use banyan_service::health::Waivers;
+use banyan_storage::KeyError;
 use banyan_topology::{Node, Site, Topology, TopologyError};
 use toml::Value;
 
 use super::fault::{ConfigFault, ConfigFaults, LoadError};
 use super::images::ImageSettings;
-use super::raw::RawNodeConfig;
+use super::raw::{RawNodeConfig, guarding_section};
 use super::read::Reader;
 use super::sections::{
     self, Endpoints, Limits, LogSettings, RuntimeSettings, SnapshotSettings, StorageSettings,
     TlsFiles,
 };
+
+pub(super) const NO_ENCRYPTION: &str = "the configuration names no master key; set \
+    encryption.key_file and run `banyand new-key`, or set encryption.plain_text = true to store \
+    personal data unencrypted";
 
 /// A node's configuration: valid by construction, with the topology that it names.
 #[derive(Debug, Clone)]
@@ -46,6 +52,7 @@ pub struct NodeConfig {
     pub(crate) backup: Option<banyan_backup::Settings>,
     pub(crate) backup_schedule: banyan_backup::Schedule,
     pub(crate) encryption: Option<super::encryption::EncryptionSettings>,
+    pub(crate) waivers: Waivers,
     pub(crate) documents: banyan_service::documents::Settings,
     pub(crate) checks: super::checks::Checks,
     pub(crate) oidc: Vec<(banyan_oidc::Settings, banyan_oidc::TokenRules)>,
@@ -69,6 +76,24 @@ impl NodeConfig {
         Some(self.encryption.as_ref()?.master.clone())
     }
 
+    /// Whether the file has neither a master key nor `encryption.plain_text`.
+    pub(crate) fn omits_encryption(&self) -> bool {
+        self.encryption.is_none() && !self.waivers.plain_text
+    }
+
+    /// Refuses to create a data directory in plain text by omission. An existing one still opens.
+    pub(crate) fn check_new_directory(&self) -> Result<(), KeyError> {
+        // Another user may not be able to look into it.
+        let is_new = || matches!(self.data_dir.join("identity.json").try_exists(), Ok(false));
+        if self.omits_encryption() && is_new() {
+            return Err(KeyError {
+                path: self.data_dir.clone(),
+                cause: format!("it is new, and {NO_ENCRYPTION}"),
+            });
+        }
+        Ok(())
+    }
+
     /// Reads a node's file and the topology that it names. Relative paths start at the folder of the file.
     ///
     /// # Errors
@@ -90,18 +115,25 @@ impl NodeConfig {
             path: file.to_owned(),
             message,
         };
-        let mut unknown_keys = Vec::new();
+        let (mut unknown_keys, mut faults) = (Vec::new(), Vec::new());
         let deserializer =
             toml::Deserializer::parse(text).map_err(|error| malformed(error.to_string()))?;
         let raw: RawNodeConfig = serde_ignored::deserialize(deserializer, |path| {
-            unknown_keys.push(format!("{}: {path}", file.display()));
+            // An optional section appears as `NAME.?`.
+            let key = path.to_string().replace(".?", "");
+            match guarding_section(&key) {
+                Some(section) => {
+                    let rule = format!(
+                        "is not a key that this version knows, and [{section}] guards data"
+                    );
+                    faults.push(ConfigFault::new(&key, None, rule));
+                }
+                None => unknown_keys.push(format!("{}: {key}", file.display())),
+            }
         })
         .map_err(|error| malformed(error.to_string()))?;
         let base = file.parent().unwrap_or(Path::new("."));
-        let mut reader = Reader {
-            base,
-            faults: Vec::new(),
-        };
+        let mut reader = Reader { base, faults };
         let built = build(file, raw, &mut reader, &mut unknown_keys);
         match built {
             Some(config) if reader.faults.is_empty() => Ok(Loaded {
@@ -284,13 +316,19 @@ fn build(
     let images = raw
         .images
         .and_then(|images| ImageSettings::read(&images, &topology, reader));
+    let waivers = Waivers {
+        plain_text: (raw.encryption.as_ref()).is_some_and(|it| it.is_plain_text(reader)),
+        backups: raw.backup.as_ref().is_some_and(|it| it.is_declined(reader)),
+    };
     Some(NodeConfig {
+        waivers,
         images,
         abis,
         archive_access_after: raw.access_log.read(reader),
         webhooks: raw.webhooks.and_then(|it| it.read(site.role(), reader)),
         encryption: raw
             .encryption
+            .filter(|_| !waivers.plain_text)
             .and_then(|it| it.read(file, data_dir.as_deref()?, reader)),
         documents: raw
             .documents
@@ -301,7 +339,9 @@ fn build(
             .as_ref()
             .map(|it| it.schedule(reader))
             .unwrap_or_default(),
-        backup: raw.backup.and_then(|backup| backup.read(reader)),
+        backup: raw
+            .backup
+            .and_then(|backup| backup.read(waivers.backups, reader)),
         oidc: raw.oidc.read(reader),
         console_boundaries: raw.console.boundaries(reader),
         console_idle_timeout: raw.console.idle_timeout(reader),

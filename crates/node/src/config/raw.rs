@@ -10,6 +10,27 @@ use super::backup::RawBackup;
 use super::images::RawImages;
 use super::sign_in::{RawConsole, RawOidc};
 
+/// A node must not run without a setting that was meant for one of these sections.
+const GUARDING_SECTIONS: [&str; 8] = [
+    "encryption",
+    "backup",
+    "images",
+    "tls",
+    "oidc",
+    "webhooks",
+    "abis",
+    "access_log",
+];
+
+/// The section that guards data which an unknown dotted key is in, or is a misspelling of.
+pub(super) fn guarding_section(key: &str) -> Option<&'static str> {
+    let name = key.rsplit('.').next().unwrap_or(key).to_lowercase();
+    GUARDING_SECTIONS.into_iter().find(|&section| {
+        key.split('.').next() == Some(section)
+            || strsim::damerau_levenshtein(&name, section) <= section.len() / 3
+    })
+}
+
 /// A node's configuration file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]

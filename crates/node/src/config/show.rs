@@ -12,7 +12,7 @@ impl NodeConfig {
     pub fn to_json(&self) -> Value {
         let node = self.node();
         let path = |path: &std::path::Path| path.display().to_string();
-        json!({
+        let mut values = json!({
             "node": {
                 "name": node.name(),
                 "id": node.id().get(),
@@ -103,7 +103,14 @@ impl NodeConfig {
                 "election_min": time(self.topology().timing().election_min),
                 "election_max": time(self.topology().timing().election_max),
             },
-        })
+        });
+        if self.waivers.plain_text {
+            values["encryption"]["plain_text"] = true.into();
+        }
+        if self.waivers.backups {
+            values["backup"]["declined"] = true.into();
+        }
+        values
     }
 
     /// The values in force, one to a line: `section.key = value`.

@@ -152,7 +152,7 @@ impl MasterKey for Configured {
             .config;
         config
             .master_key()
-            .ok_or_else(|| "the configuration has no [encryption] section".into())
+            .ok_or_else(|| "the configuration names no master key".into())
     }
 
     fn warning(&self) -> Option<String> {
@@ -182,7 +182,7 @@ fn random<const N: usize>() -> [u8; N] {
 pub fn create(config: &NodeConfig) -> Result<String, String> {
     let settings = config.encryption.as_ref();
     let master = &settings
-        .ok_or("the configuration has no [encryption] section")?
+        .ok_or("the configuration names no master key")?
         .master;
     match &master.current.source {
         Source::Token(token) => token.generate()?,

@@ -209,6 +209,7 @@ impl Node {
         let service = service
             .with_signer(Arc::clone(&started.certificates))
             .with_certificate_check(started.certificates.authorities.check_of_queued())
+            .with_waivers(started.config.waivers)
             .with_documents(started.config.documents.clone())
             .with_body_budget(started.config.storage().request_buffers.0 as usize)
             .with_webhooks(

@@ -82,6 +82,9 @@ pub(super) fn open_stores_with(
     first_start: FirstStart,
     options: &StoreOptions,
 ) -> Result<Stores, StartError> {
+    if first_start == FirstStart::Permitted {
+        config.check_new_directory().map_err(OpenError::Key)?;
+    }
     let opened = Stores::open(config.data_dir(), &identity(config), first_start, options);
     opened.map_err(|error| match error {
         OpenError::Identity(IdentityError::NotFormed { .. } | IdentityError::Unfinished { .. }) => {

@@ -158,6 +158,7 @@ pub(super) fn disk_source(own: &NodeConfig, path: &Path) -> Result<DiskSource, B
 
 fn destination(config: &NodeConfig) -> Result<Destination, BackupError> {
     open_files::allow(open_files::needed(config)).map_err(invalid)?;
+    config.check_new_directory().map_err(invalid)?;
     // A restore accepts a new master key, but does not replace encrypted data with plain data.
     let path = config.data_dir().to_owned();
     match config.master_key() {

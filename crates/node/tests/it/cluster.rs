@@ -190,8 +190,12 @@ impl TestCluster {
             let extra = extra.replace("{node}", &name);
             let (extra, tls) = extra.split_once("[tls]\n").unwrap_or((&extra, ""));
             let (extra, node) = extra.split_once("[node]\n").unwrap_or((extra, ""));
+            let backup = match extra.contains("[backup]") {
+                true => "",
+                false => "[backup]\ndeclined = true\n",
+            };
             let text = format!(
-                "{extra}\n[node]\n{node}name = \"{name}\"\ntopology = \"topology.toml\"\n\
+                "{extra}\n{backup}[node]\n{node}name = \"{name}\"\ntopology = \"topology.toml\"\n\
                  data_dir = \"data/{name}\"\n[encryption]\nkey_file = \"master.key\"\n\
                  [tls]\ndir = \"tls/{name}\"\n{tls}"
             );

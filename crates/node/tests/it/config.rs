@@ -37,6 +37,8 @@ const GOOD: &str = r#"
 name = "central-1"
 topology = "topology.toml"
 data_dir = "data"
+[encryption]
+plain_text = true
 [tls]
 dir = "tls"
 "#;
@@ -145,6 +147,35 @@ fn an_unknown_key_fails_the_check_and_only_warns_at_start() {
     let check = banyand(&["config", "check"], &file);
     assert_eq!(check.status.code(), Some(3));
     assert!(String::from_utf8_lossy(&check.stdout).contains("storage.blok_cache"));
+}
+
+#[test]
+fn a_mistake_in_what_guards_data_is_refused_at_start() {
+    for (text, cause) in [
+        ("[encrytpion]\nkey_file = 'a'", "encrytpion: is not a key"),
+        ("[Backups]\nurl = '/a'", "Backups: is not a key"),
+        ("[log]\nimages.key_file = 'a'", "log.images: is not a key"),
+        ("[backup]\nkey_file = 'a'\nuri = '/a'", "backup.uri: is not"),
+        ("min_verison = '1.3'", "tls.min_verison: is not a key"),
+        ("[backup]\nurl = '/a'", "backup.key_file: is required"),
+        (
+            "[images]\nsites.central.dir = 'a'",
+            "images.key_file: is req",
+        ),
+        (
+            "[backup]\ndeclined = true\nurl = '/a'",
+            "cannot be combined",
+        ),
+    ] {
+        let (_folder, file) = folder(&format!("{GOOD}{text}"));
+        let error = NodeConfig::load(&file).unwrap_err().to_string();
+        assert!(error.contains(cause), "{error}");
+    }
+    let (_folder, file) = folder(&GOOD.replace("plain_text", "key_file = 'a'\nplain_text"));
+    let error = NodeConfig::load(&file).unwrap_err().to_string();
+    assert!(error.contains("cannot be combined"), "{error}");
+    let (_folder, file) = folder(&format!("{GOOD}[backup]\ndeclined = true\n[later]\na = 1"));
+    assert_eq!(NodeConfig::load(&file).unwrap().unknown_keys.len(), 1);
 }
 
 #[test]

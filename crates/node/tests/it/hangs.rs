@@ -55,6 +55,7 @@ fn start(config: &str, prepare: impl FnOnce(&Path) -> String) -> Process {
     let mut cluster = TestCluster::start(1);
     cluster.stop(0);
     let own = fs::read_to_string(&cluster.configs[0]).unwrap();
+    let own = own.replace("[backup]\ndeclined = true\n", "");
     let text = format!("[runtime]\nedge_threads = 1\n{config}\n{own}");
     fs::write(&cluster.configs[0], text).unwrap();
     let shell = prepare(cluster.folder.path());

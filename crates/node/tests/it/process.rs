@@ -273,6 +273,58 @@ fn expired_certificates_fail_the_check_and_the_start() {
 }
 
 #[test]
+fn only_an_existing_directory_is_plain_by_omission_and_that_is_critical() {
+    let mut cluster = TestCluster::start_unformed(1, "");
+    cluster.stop(0);
+    let data = cluster.folder.path().join("data/central-1");
+    fs::remove_dir_all(&data).unwrap();
+    let config = cluster.folder.path().join("central-1.toml");
+    let text = fs::read_to_string(&config).unwrap();
+    let configure = |section: &str| {
+        let keyed = "[encryption]\nkey_file = \"master.key\"";
+        fs::write(&config, text.replace(keyed, section)).unwrap();
+    };
+    let load = [
+        "load",
+        "--confirm",
+        super::certificates::CLUSTER,
+        "--config",
+    ];
+
+    configure("");
+    for (arguments, exit) in [
+        (&["config", "check"][..], 3),
+        (&["--first-start", "--config"][..], 7),
+        (&load[..], 7),
+    ] {
+        let (code, said) = banyand(&cluster, arguments);
+        assert!(
+            code == Some(exit) && said.contains("encryption.plain_text"),
+            "{said}"
+        );
+    }
+    assert!(!data.join("identity.json").exists());
+
+    let stated = "[encryption]\nplain_text = true";
+    configure(stated);
+    let loaded = banyan_node::config::NodeConfig::load(&config)
+        .unwrap()
+        .config;
+    let listeners = banyan_node::node::Listeners::bind(&loaded).unwrap();
+    let first = banyan_storage::FirstStart::Permitted;
+    let node = banyan_node::node::Node::start(loaded, listeners, Vec::new(), first);
+    node.unwrap().stop();
+    for (section, is_critical) in [("", true), (stated, false)] {
+        configure(section);
+        cluster.restart(0);
+        let conditions = cluster.status(0).conditions;
+        let is_reported = conditions.iter().any(|it| it.name == "master_key_missing");
+        assert_eq!(is_reported, is_critical, "{conditions:?}");
+        cluster.stop(0);
+    }
+}
+
+#[test]
 fn a_first_start_accepts_a_new_volume_and_applies_the_storage_settings() {
     let mut cluster =
         TestCluster::start_unformed(1, "[storage]\nbackground_threads = 3\nopen_files_max = 300");
@@ -285,7 +337,7 @@ fn a_first_start_accepts_a_new_volume_and_applies_the_storage_settings() {
     let text = fs::read_to_string(&config).unwrap();
     fs::write(
         config,
-        text.replace("[encryption]\nkey_file = \"master.key\"", ""),
+        text.replace("key_file = \"master.key\"", "plain_text = true"),
     )
     .unwrap();
     let process = Process::spawn(cluster, "", "--first-start");

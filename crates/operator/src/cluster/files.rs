@@ -19,6 +19,7 @@ const BUILTIN_TOPOLOGY: &str = "builtin:local";
 const STATE_FILE: &str = "cluster.json";
 const ENCRYPTION: &str = "# Beside the data, this key protects nothing. See docs/operate/encryption.md.\n\
                           [encryption]\nkey_file = \"master.key\"\n\n";
+const PLAIN_TEXT: &str = "[encryption]\nplain_text = true\n\n";
 /// How much of a log an error shows.
 const TAIL_BYTES: u64 = 2000;
 
@@ -270,8 +271,13 @@ impl Layout {
             section.push_str(&format!("sites.{site}.dir = \"../../images/{site}\"\n"));
         }
         section.push('\n');
-        let backup = "[backup]\nkey_file = \"../../backup.key\"\ninterval = \"1s\"\n\n";
-        let common = format!("{backup}{}", if encrypted { ENCRYPTION } else { "" });
+        let backup = "[backup]\nkey_file = \"../../backup.key\"\ninterval = \"1s\"\n";
+        let declined = match options.declines_backups {
+            true => "declined = true\n",
+            false => "",
+        };
+        let encryption = if encrypted { ENCRYPTION } else { PLAIN_TEXT };
+        let common = format!("{backup}{declined}\n{encryption}");
         section.push_str(&common);
         // A key that is already here may be needed to restore into this cluster.
         if !self.backup_key().exists() {

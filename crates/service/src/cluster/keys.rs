@@ -144,7 +144,7 @@ pub(crate) async fn rotate_key(
     request: &v1::RotateKeyRequest,
 ) -> Result<v1::KeyStatus, ErrorDetail> {
     let encryption = service.stores.encryption().cloned();
-    let encryption = encryption.ok_or_else(|| failed("this node has no [encryption] section"))?;
+    let encryption = encryption.ok_or_else(|| failed("this node has no master key"))?;
     let master = request.master;
     let rotated = with_master_key(service, limit_of(context), move || match master {
         true => encryption.rotate_master_key(),

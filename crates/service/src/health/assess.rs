@@ -1,6 +1,7 @@
 //! Evaluates the health checks.
 
 use banyan_consensus::{ClockVerdict, DiskSpace, Role, Status};
+use banyan_domain::View as _;
 use banyan_wire::v1::OutboxStatus;
 
 use super::evidence::{failure, plain};
@@ -14,7 +15,23 @@ const JOURNAL_ROOM_MIN_BYTES: u64 = 1_024;
 const OUTBOX_DELAY_SECONDS: u64 = 3_600;
 const REPAIR_WARNING_MS: u64 = 7 * 86_400_000;
 
+/// The safeguards that a node's configuration explicitly goes without.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Waivers {
+    /// `encryption.plain_text`.
+    pub plain_text: bool,
+    /// `backup.declined`.
+    pub backups: bool,
+}
+
 impl Service {
+    /// Sets the safeguards whose absence is not critical.
+    #[must_use]
+    pub fn with_waivers(mut self, waivers: Waivers) -> Self {
+        self.waivers = waivers;
+        self
+    }
+
     /// This node's current health. A leader also reports conditions of the cluster.
     #[must_use]
     pub fn health(&self) -> Health {
@@ -23,6 +40,10 @@ impl Service {
         if let Some(assessment) = self.assessment(&status) {
             self.check_writes(&status, &mut health);
             self.check_members(&status, &mut health);
+            if self.lacks_backups() {
+                let advice = "set backup.url, or backup.declined = true";
+                health.add(Check::BACKUPS_MISSING, advice);
+            }
             health
                 .conditions
                 .extend_from_slice(&assessment.health.conditions);
@@ -148,6 +169,9 @@ impl Service {
             ),
             Some(_) => {}
         }
+        if self.stores.encryption().is_none() && !self.waivers.plain_text {
+            health.add(Check::MASTER_KEY_MISSING, "");
+        }
         if let Some(cause) = &seen.master_key {
             health.add(Check::MASTER_KEY_CHANGED, cause);
         }
@@ -200,6 +224,15 @@ impl Service {
                 health.add(check, detail);
             }
         }
+    }
+
+    /// Whether the registry holds persons that no voter backs up. Test persons do not count.
+    fn lacks_backups(&self) -> bool {
+        let has_persons = || {
+            let counters = self.read_local(|view| view.counters());
+            counters.is_ok_and(|it| it.persons > 0)
+        };
+        !self.waivers.backups && !self.test_copy && has_persons() && !self.knows_of_repository()
     }
 
     fn check_probes(&self, status: &Status, health: &mut Health) {

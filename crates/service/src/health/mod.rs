@@ -12,6 +12,7 @@ mod observations;
 pub(crate) mod stores;
 pub(crate) mod substitutes;
 
+pub use assess::Waivers;
 pub use condition::{Blocks, Check, Condition, Health};
 pub(crate) use evidence::Findings;
 pub use observations::DiskReading;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_backup::internal::{is_in_production, open_for_probe};
+use banyan_backup::internal::{is_in_production, open_for_probe, target_in_use};
 use banyan_consensus::internal::facts;
 use banyan_domain::NodeId;
 use banyan_objects::internal::{exclude, location_of, stores_of};
@@ -406,6 +406,17 @@ impl Service {
         let mut others = state.reports.values().filter(|it| it.is_recent());
         is_in(&state.own, ProbeState::Fails)
             && others.any(|it| is_in(&it.evidence, ProbeState::Works))
+    }
+
+    /// Whether this voter has a repository, or another one reports that it can use one.
+    pub(super) fn knows_of_repository(&self) -> bool {
+        if self.backups.as_deref().and_then(target_in_use).is_some() {
+            return true;
+        }
+        let state = self.findings();
+        let others = state.reports.values().filter(|it| it.is_recent());
+        let mut probes = others.filter_map(|it| it.evidence.repository.as_ref()?.probe.as_ref());
+        probes.any(|it| it.state() == ProbeState::Works)
     }
 
     /// Why this voter cannot use the cluster's repository.

@@ -93,7 +93,7 @@ pub(crate) fn for_reading(
     Ok(files)
 }
 
-const NO_KEY: &str = "it is encrypted, but the configuration has no [encryption] section";
+const NO_KEY: &str = "it is encrypted, but the configuration names no master key";
 
 impl<'a> Unlocked<'a> {
     pub(crate) fn check(

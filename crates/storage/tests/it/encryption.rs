@@ -203,7 +203,7 @@ fn a_missing_or_wrong_key_changes_no_file_and_starts_no_repair() {
     let ring = root.path().join("keyring.json");
     let own = fs::read_to_string(&ring).unwrap();
     fs::remove_file(root.path().join("keyring.spare.json")).unwrap();
-    refused(&options(), "no [encryption] section");
+    refused(&options(), "no master key");
     refused(&encrypted(), "does not open keyring.json");
     fs::write(&ring, own.replace("\"wrapped\": \"", "\"wrapped\": \"00")).unwrap();
     refused(&keyed, "has been altered");
@@ -211,7 +211,7 @@ fn a_missing_or_wrong_key_changes_no_file_and_starts_no_repair() {
     refused(&keyed, "lacks the key of");
     fs::remove_file(&ring).unwrap();
     refused(&keyed, "keyring.json is missing");
-    refused(&options(), "no [encryption] section");
+    refused(&options(), "no master key");
     fs::write(&ring, own).unwrap();
     open_with(root.path(), &keyed).unwrap();
 }

@@ -69,6 +69,8 @@ macro_rules! health_conditions {
                 "this node repaired damaged data in the last 7 days, so its disk may be failing";
             NOT_ENCRYPTED "not_encrypted" Nothing Warning Nodes "operate/encryption.md"
                 "the data directory holds unencrypted personal data";
+            MASTER_KEY_MISSING "master_key_missing" Nothing Critical Nodes "operate/encryption.md"
+                "the node stores plain text, although its configuration does not say so";
             MASTER_KEY_CHANGED "master_key_changed" Nothing Warning Nodes "operate/encryption.md"
                 "the master key in use is not the configured one";
             IO_HUNG "io_hung" Nothing Warning Nodes "operate/health.md"
@@ -81,6 +83,8 @@ macro_rules! health_conditions {
                 "the outbox is full, so no more commands can be queued";
             OUTBOX_NEEDS_REVIEW "outbox_needs_review" Nothing Warning Nodes "guides/outbox.md"
                 "queued commands were refused or undone, and wait for their offices";
+            BACKUPS_MISSING "backups_missing" Nothing Critical Backups "backup.md"
+                "the registry holds persons and has no backup repository";
             BACKUP_STALE "backup_stale" Nothing Critical Backups "backup.md"
                 "there is no recent restorable backup";
             BACKUP_DAMAGED "backup_damaged" Nothing Critical Backups "backup.md"

@@ -266,7 +266,7 @@ async fn a_cluster_with_a_bad_table_on_every_node_keeps_its_quorum() {
     // A plain table names its column family.
     shell(
         &desk,
-        r"sed -i '/^\[encryption\]/,/^$/d' cluster/nodes/*/node.toml",
+        "sed -i 's/^key_file = .master.key./plain_text = true/' cluster/nodes/*/node.toml",
     );
     let mut cluster = start(&desk, &[]).await;
     let pin = register(&desk, 1);

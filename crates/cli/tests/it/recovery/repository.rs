@@ -290,6 +290,65 @@ async fn a_reverted_cluster_cannot_splice_into_the_archive() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_registry_needs_a_repository_and_only_a_flag_moves_its_archive() {
+    let (prepared, _, desk) = desk::prepared();
+    drop(prepared);
+    shell(&desk, "sed -i /^declined/d cluster/nodes/*/node.toml");
+    let mut cluster = start(&desk, &[]).await;
+    healthy(&desk).await;
+    register(&desk, 1);
+    shows(&desk, "banyan cluster check", "FAILED backups").await;
+    shows(&desk, "banyan cluster status", "no backup repository").await;
+    json(&desk, "backup create --to repo", 0);
+    healthy(&desk).await;
+
+    let in_use = || json(&desk, "backup create", 0)["repository"].to_string();
+    let spare = shell(&desk, "banyan backup create --to spare");
+    assert!(spare.contains("Archiving stays in"), "{spare}");
+    assert!(in_use().ends_with("/repo\""));
+    json(&desk, "backup create --to spare --move-archive", 0);
+    assert!(in_use().ends_with("/spare\""));
+
+    // A restore onto empty disks does not fall back to plain text.
+    cluster.stop(WITHIN).await.unwrap();
+    shell(&desk, "rm -r cluster/nodes/*/data");
+    shell(
+        &desk,
+        "sed -i '/^.encryption/d; /master.key/d' cluster/nodes/*/node.toml",
+    );
+    let restore = "banyan backup restore --from spare --confirm banyan-typed";
+    let said = desk.types(restore).ends_with(9);
+    assert!(said.err.contains("encryption.plain_text"), "{said:?}");
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_loss_of_access_records_is_accepted_only_with_a_flag() {
+    let (mut cluster, desk) = desk::cluster().await;
+    look_up(&desk, &register(&desk, 1), 0);
+    json(&desk, "backup create --to repo", 0);
+    archived(&desk).await;
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    // As after a restore that has left its access records for later. Objects open only under their
+    // own names, so the copy is a damaged chain.
+    shell(
+        &desk,
+        "echo true >cluster/nodes/central-1/data/access-restore.json && \
+         cp -r $(dirname $(find repo/access/journals -type f -name '*-*' | head -1)) \
+         repo/access/journals/99.00000000000000ff",
+    );
+    let cluster = start(&desk, &[]).await;
+    let run = "banyan --node central-1 job run access-restore";
+    let is_pending = || shell(&desk, "banyan --json cluster status").contains("access_restoring");
+    shows(&desk, run, "--accept-lost-records").await;
+    assert!(is_pending());
+    shell(&desk, &format!("{run} --accept-lost-records"));
+    assert!(!is_pending());
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root"]
 async fn as_root_a_restore_is_refused_in_another_users_directory() {
     let (mut cluster, desk) = desk::cluster().await;
