@@ -152,7 +152,7 @@ fn changes(desk: &Desk, pin: &str) {
             "BNY-0339",
         ),
         (
-            "org officer add registrar@nghe-an --org finance --role planner --subject s",
+            "org officer add registrar@nghe-an --org finance --role registrar --area 40 --subject s",
             "accepted",
         ),
         (

@@ -77,7 +77,7 @@ pub struct Organisation {
 pub struct Officer {
     /// The organisation.
     pub organisation: EntryId,
-    /// The role after signing in with a token. A certificate carries its own.
+    /// The role after signing in with a token, and the most that a certificate may have.
     pub role: Role,
     /// The subject of the officer's tokens.
     pub subject: Option<Subject>,

@@ -190,3 +190,40 @@ fn a_certificate_is_revoked_whatever_its_distribution_point_and_auditors_get_a_s
     assert!((1..=3).contains(&records.len()), "{records:?}");
     assert_eq!(records[0]["purpose"], "sign_in.revoked");
 }
+
+#[test]
+fn an_entry_limits_its_officers_certificates() {
+    let api = start();
+    let person = || data("An", "1980-01-01", "male", &vinh());
+    let request = json!({"pin": api.person(person())});
+    let units = json!([{"unit": "16690", "name": "Phường Chung", "above": "40",
+        "heir_of": ["16681", "16690"]}]);
+    let reform = json!({"since": super::api::day(0), "units": units});
+    api.accepts(CENTRE, "reform_units", reform);
+    for (version, (role, area, certificate, works)) in (0..).zip([
+        ("centre", "", "centre/-", true),
+        ("planner", "", "centre/-", false),
+        ("registrar", "40", "centre/-", false),
+        ("centre", "", "registrar/40", true),
+        ("registrar", "40", "registrar/16681", true),
+        ("registrar", "01", "registrar/16681", false),
+        ("registrar", "16690", "registrar/40", false),
+        ("registrar", "16681", "registrar/16681", true),
+        ("registrar", "16690", "registrar/16681", true),
+        ("registrar", "16681", "registrar/16690", false),
+    ]) {
+        let officer = json!({"organisation": "c06", "role": role, "area": area});
+        let entry = json!({"id": "thu", "officer": officer});
+        assert_eq!(api.entry(CENTRE, version, entry).0, 200);
+        let who = format!("thu/{certificate}");
+        let (status, read) = api.post(&who, "/persons/get", &request);
+        assert_eq!(status == 200, works, "{role} {area}, {who}: {read}");
+        if !works {
+            let (_, written) = api.submit(&who, "register_person", json!({"data": person()}));
+            for refusal in [read, written] {
+                assert_eq!(refusal["code"], "BNY-0213");
+                assert!(refusal.to_string().contains("reissue"), "{refusal}");
+            }
+        }
+    }
+}

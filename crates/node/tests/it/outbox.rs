@@ -266,6 +266,19 @@ fn set_officer(api: &Api, id: &str, area: &str, suspended: bool) {
 }
 
 #[test]
+fn a_transferred_officers_items_need_review() {
+    let api = Api::start(4, "");
+    set_cut(&api, true);
+    let item = queue(&api, "register_birth", birth("An", &vinh()));
+    set_officer(&api, "vinh", "16690", false);
+    set_cut(&api, false);
+    assert_eq!(
+        reaches(&api, &item, "needs_review")["reason"],
+        "officer_suspended"
+    );
+}
+
+#[test]
 fn a_suspended_officers_items_become_tasks_and_the_quota_delays_only_births() {
     let api = Api::start(4, "[registrars]\nnumbers_per_day = 1\n");
     let pin = api.person(data("Khang", "1940-01-01", "male", &vinh()));

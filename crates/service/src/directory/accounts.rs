@@ -13,7 +13,7 @@ use banyan_wire::v1::call::Method;
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::get_person_request::Number;
 
-use super::standing::Standing;
+use super::standing::{Standing, covers};
 use crate::documents::parents::as_parent;
 use crate::operation::Operation as _;
 use crate::pipeline::errors;
@@ -22,6 +22,12 @@ use crate::{CallContext, Service, ServiceParts};
 
 fn no_account() -> ErrorDetail {
     ErrorDetail::new(Code::Suspended, "the caller is suspended or has no account")
+}
+
+fn exceeds_entry() -> ErrorDetail {
+    let text = "the certificate's role or area exceeds the officer's entry in the directory; \
+                reissue the certificate to match the entry";
+    ErrorDetail::new(Code::Suspended, text).because("account.exceeded", &[])
 }
 
 impl ServiceParts {
@@ -106,8 +112,8 @@ impl Service {
         Ok((principal.map_err(|_| no_account())?, Role::Citizen))
     }
 
-    /// Adds the caller's organisation to the context. Refuses suspended callers, calls above the
-    /// rate limit, and a citizen's calls about anybody else.
+    /// Adds the caller's organisation to the context. Refuses callers whom the directory does not
+    /// allow, calls above the rate limit, and a citizen's calls about anybody else.
     pub(crate) fn check_account(
         &self,
         context: &mut CallContext,
@@ -119,22 +125,34 @@ impl Service {
                 .admit(actor, method.row().effect, self.clock.now_ms())?;
             return self.check_citizen(actor, method);
         }
-        let is_active = self.look_up_account(context)?;
+        let refusal = self.look_up_account(context)?;
         self.rates
             .admit(context.actor(), method.row().effect, self.clock.now_ms())?;
-        is_active.then_some(()).ok_or_else(no_account)
+        refusal.map_or(Ok(()), Err)
     }
 
-    /// Adds the caller's organisation and office to the context. Returns whether they are active.
-    pub(crate) fn look_up_account(&self, context: &mut CallContext) -> Result<bool, ErrorDetail> {
+    /// Adds the caller's organisation and office to the context. Returns the refusal of a caller
+    /// who is suspended, or whose credential exceeds their entry.
+    pub(crate) fn look_up_account(
+        &self,
+        context: &mut CallContext,
+    ) -> Result<Option<ErrorDetail>, ErrorDetail> {
         let standing = self.standings.of(&self.view()?, &context.actor().principal);
         let Standing {
             organisation,
             office,
             is_active,
+            role,
         } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
         (context.organisation, context.office) = (organisation, office);
-        Ok(is_active)
+        let shown = context.actor().role;
+        Ok(match role {
+            _ if !is_active => Some(no_account()),
+            Some(role) if role != shown && !covers(self.units()?.list(), role, shown) => {
+                Some(exceeds_entry())
+            }
+            _ => None,
+        })
     }
 
     /// Refuses a suspended caller.

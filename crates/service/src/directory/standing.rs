@@ -1,4 +1,4 @@
-//! Whether a caller is active, looked up once per shared view of the state.
+//! What the directory allows a caller, looked up once per shared view of the state.
 //!
 //! Any write replaces the view, so a suspension applies to the very next call. So does storage
 //! maintenance twice a second, which keeps the map small.
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use banyan_domain::directory::{DirectoryView as _, EntryKind};
-use banyan_domain::{Principal, ViewFault};
+use banyan_domain::{Principal, Role, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 
 #[derive(Clone)]
@@ -15,6 +15,21 @@ pub(super) struct Standing {
     pub(super) organisation: Option<Arc<str>>,
     pub(super) office: Option<Arc<str>>,
     pub(super) is_active: bool,
+    /// The role of the caller's entry.
+    pub(super) role: Option<Role>,
+}
+
+/// Whether an entry's role allows everything that a credential's role does.
+pub(super) fn covers(units: UnitsOn<'_>, entry: Role, credential: Role) -> bool {
+    match (entry, credential) {
+        // A former ward lies within its successor, but the successor has more residents.
+        (Role::Registrar { area: outer }, Role::Registrar { area }) => {
+            area == outer || units.is_within(area, outer)
+        }
+        // Operators have their own CA, and no entry can describe them.
+        (_, Role::Operator) | (Role::Centre, Role::Registrar { .. } | Role::Planner) => true,
+        _ => entry == credential,
+    }
 }
 
 /// The weak reference keeps a later view from reusing the address.
@@ -50,6 +65,7 @@ fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {
             organisation: None,
             office: None,
             is_active: true,
+            role: None,
         });
     };
     let Some(id) = own.entry.officer().map(|it| &it.organisation) else {
@@ -57,6 +73,7 @@ fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {
             organisation: None,
             office: None,
             is_active: false,
+            role: None,
         });
     };
     let organisation = view.entry(EntryKind::Organisation, id)?;
@@ -64,5 +81,6 @@ fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {
         organisation: Some(Arc::from(id.as_str())),
         office: own.terms.office.as_ref().map(|it| Arc::from(it.as_str())),
         is_active: !own.entry.suspended && organisation.is_some_and(|it| !it.entry.suspended),
+        role: own.entry.officer().map(|it| it.role),
     })
 }

@@ -272,9 +272,9 @@ impl Batch<'_> {
             named_pin: None,
             freshness: crate::operation::Freshness::Current,
         };
-        let is_active = self.service.look_up_account(&mut context)?;
+        let refusal = self.service.look_up_account(&mut context)?;
         let standing = match self.credential(actor, item)? {
-            Standing::Active if !is_active => suspended("the officer is suspended"),
+            Standing::Active => refusal.map_or(Standing::Active, Standing::Suspended),
             standing => standing,
         };
         Ok(Officer {

@@ -59,7 +59,7 @@ pub(crate) struct Officer {
     /// The officer's organisation
     #[arg(long, value_name = "ID")]
     org: Option<String>,
-    /// Role after signing in with a token; a certificate carries its own
+    /// The officer's role; a certificate with more rights is refused
     #[arg(long, value_parser = ["registrar", "centre", "auditor", "planner", "agency"])]
     role: Option<String>,
     /// A registrar's province (2 digits), district (3) or ward (5)
@@ -126,15 +126,7 @@ async fn officer(global: &Global, command: OfficerCommand) -> Result<Exit, Failu
             }
             Ok(exit)
         }
-        OfficerCommand::Update(new) => {
-            let exit = new.target.change(global, kind, &|it| new.edit(it)).await?;
-            if new.role.is_some() || new.area.is_some() {
-                note(
-                    "a certificate keeps its own role and area; to change those, issue a new one and revoke the old one",
-                );
-            }
-            Ok(exit)
-        }
+        OfficerCommand::Update(new) => new.target.change(global, kind, &|it| new.edit(it)).await,
         OfficerCommand::Approve {
             expected_version,
             target,
