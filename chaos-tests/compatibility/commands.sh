@@ -340,7 +340,8 @@ additions() {
   local withdrawn="banyan --as centre@central attachment add $father probes/$n/left-thumb.png"
   withdrawn+=" --event 1 $paper --json | grep -oE '\b[0-9a-f]{32}\b'"
   centre "attachment withdraw $father \$($withdrawn) --reason misfiled"
-  centre "purpose update police$n --events DeathRecorded --event-area all --customers-only true"
+  centre "purpose update police$n --events DeathRecorded --event-area all --customers-only true" \
+    "--listing-days 36500"
   agency "customer add $father --purpose police$n --name 'Sầm Văn Bảo' --birth-date 1955-02-0$n"
   centre "org officer add auditor$n --org other$n --role auditor --subject auditor-$n"
   registrar "stay notify $father --place 16681 --arrived '2026-07-01 21:30' --until 2026-07-03" \

@@ -192,6 +192,7 @@ crate::reason_table! {
     ROLE_UNLISTED = "operators and citizens are not in the directory";
     PURPOSES_ONLY = "has settings that only a purpose can have";
     OFFICERS_ONLY = "is only for officers";
+    LISTING_PERIOD = "is required for a feed of listed customers; set it with --listing-days";
     ENTRY_KIND = "needs exactly one of organisation, officer and purpose";
     RELEASED_AND_VERIFIED = "must not repeat a released field";
     REPORT_MONTH = "must be from January {} to the current month";

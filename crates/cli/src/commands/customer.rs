@@ -194,9 +194,6 @@ async fn followers(
             if let Some(day) = it.listing.and_then(|it| it.last_day) {
                 state += &format!("\nuntil {}", date(&day));
             }
-            if it.may_end {
-                state += "\nthe citizen may end it";
-            }
             rows.add_row([
                 format!("{}\n{}", it.organisation, it.organisation_title),
                 format!("{}\n{}", it.purpose, it.purpose_title),

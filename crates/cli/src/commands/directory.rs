@@ -302,11 +302,6 @@ pub(super) fn describe(entry: &DirectoryEntry) -> String {
             (terms.fold_names, "allows: ", "names without diacritics"),
             (terms.customers_only, "events of: ", "listed customers only"),
             (
-                terms.citizens_may_end,
-                "citizens: ",
-                "may end their listing",
-            ),
-            (
                 terms.listing_days > 0,
                 "listings expire after: ",
                 &format!("{} days", terms.listing_days),

@@ -460,7 +460,19 @@ fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
 
 /// Runs every registry write, some failures and the operator commands, including `verify`.
 fn assert_commands_keep_their_shapes(release: &Release, desk: &Desk) {
-    for recorded in recordings(release, "shapes.jsonl") {
+    for mut recorded in recordings(release, "shapes.jsonl") {
+        // From level 4 a list of customers needs a period.
+        let (command, flag) = (
+            recorded["command"].as_str().unwrap(),
+            "--customers-only true",
+        );
+        if command.contains(flag)
+            && !command.contains("--listing-days")
+            && crate::upgrade::status(desk, 0)["level"].as_u64() >= Some(4)
+        {
+            let command = command.replace(flag, &format!("{flag} --listing-days 365"));
+            recorded["command"] = command.into();
+        }
         // From level 4 a card needs an address, which this applicant's form lacks.
         if recorded["command"]
             .as_str()

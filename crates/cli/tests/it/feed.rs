@@ -495,7 +495,7 @@ async fn a_take_over_tells_a_webhook_which_events_to_undo() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_keeps_a_citizens_refusal_and_a_webhooks_new_url() {
     let mut it = Story::start().await;
-    it.centre("purpose update tax --customers-only true --citizens-may-end true");
+    it.centre("purpose update tax --customers-only true --listing-days 365");
     let pin = it.birth(1, INSIDE);
     let add =
         format!("customer add {pin} --purpose tax --name 'Trần Thị Hoà' --birth-date 2020-01-01");

@@ -111,7 +111,8 @@ async fn interop_a_generated_python_client_calls_the_api() {
     let (_, central, pin) = populate(&cluster, &desk);
     for line in [
         "purpose add bank --title Bank --legal-basis Law --released name,birth_date,death_date \
-         --identity-required false --events DeathRecorded --event-area all --customers-only true",
+         --identity-required false --events DeathRecorded --event-area all --customers-only true \
+         --listing-days 365",
         "org add bank --title Bank --purposes bank",
         "org officer add agency@central --org bank --role agency",
     ] {

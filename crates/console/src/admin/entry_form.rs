@@ -97,7 +97,6 @@ impl<'a> EntryForm<'a> {
         self.count("entry.purpose.feed.daily_limit", "admin.feed_limit", &mut feed.daily_limit).optional("admin.feed_limit_hint");
         self.flag("entry.terms.customers_only", "admin.customers_only", &mut terms.customers_only);
         self.count("entry.terms.listing_days", "admin.listing_days", &mut terms.listing_days).optional("admin.listing_days_hint");
-        self.flag("entry.terms.citizens_may_end", "admin.citizens_may_end", &mut terms.citizens_may_end);
         if feed.area.is_empty() {
             feed.area = ANYWHERE.into();
         }

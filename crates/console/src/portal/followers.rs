@@ -51,12 +51,8 @@ pub(super) async fn show(page: Page) -> Reply {
                 section.card {
                     (summary(&page, it))
                     @let action = if it.listing.is_some() { "end" } else { "allow" };
-                    @if it.may_end || it.listing.is_none() {
-                        .actions {
-                            a.button.secondary href={ (PATH) "/" (action) "?organisation=" (it.organisation) "&purpose=" (it.purpose) } { (page.label("follower_action", action)) }
-                        }
-                    } @else {
-                        p.hint { (page.t("portal.cannot_end")) }
+                    .actions {
+                        a.button.secondary href={ (PATH) "/" (action) "?organisation=" (it.organisation) "&purpose=" (it.purpose) } { (page.label("follower_action", action)) }
                     }
                 }
             }

@@ -196,7 +196,7 @@ pub struct Terms {
     pub customers_only: bool,
     /// A listing expires so many days after it was last added.
     pub listing_days: Option<u16>,
-    /// A citizen can end their own listing.
+    /// Stored for release 0.4, in which a citizen can end a listing only with this.
     pub citizens_may_end: bool,
     /// How old the data behind an answer may be. A caller can only tighten it.
     pub max_staleness_seconds: Option<u32>,

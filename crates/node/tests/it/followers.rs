@@ -19,7 +19,7 @@ fn start(purpose: Value, terms: Value) -> (Api, [String; 3]) {
             json!({"released": ["name", "birth_date"], "feed": feed}),
             purpose,
         ),
-        with(json!({"customers_only": true}), terms),
+        with(json!({"customers_only": true, "listing_days": 365}), terms),
     );
     let pins = ["Một", "Hai", "Ba"].map(|it| api.person(data(it, "1950-01-01", "male", &vinh())));
     (api, pins)
@@ -119,7 +119,7 @@ fn each_row_has_a_result_and_the_miss_limit_stops_no_event() {
 
 #[test]
 fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
-    let (api, pins) = start(json!({}), json!({"citizens_may_end": true}));
+    let (api, pins) = start(json!({}), json!({}));
     assert_eq!(add(&api, &pins[0]), "listed");
     let seen = followers(&api, CITIZEN, json!({}));
     assert_eq!(
@@ -163,7 +163,6 @@ fn a_delay_hides_a_listing_from_the_citizen_but_not_from_auditors() {
         let (api, pins) = start(json!({"disclosure_delay_days": delay}), json!({}));
         add(&api, &pins[0]);
         assert_eq!(followers(&api, CITIZEN, json!({})).is_empty(), delay > 0);
-        assert_eq!(decide(&api, "end").0, if delay > 0 { 200 } else { 403 });
         assert_eq!(followers(&api, AUDITOR, json!({"pin": pins[0]})).len(), 1);
         let list = json!({"purpose": "bank", "organisation": "bank"});
         assert_eq!(
@@ -172,6 +171,7 @@ fn a_delay_hides_a_listing_from_the_citizen_but_not_from_auditors() {
         );
         let log = Value::from(api.accesses(CITIZEN, json!({}))).to_string();
         assert_eq!(log.contains("bank"), delay == 0, "{log}");
+        assert_eq!(decide(&api, "end"), (200, json!(delay == 0)));
     }
 }
 
@@ -341,7 +341,7 @@ fn listing_again_does_not_restart_the_delay() {
 
 #[test]
 fn a_refusal_covers_a_duplicate_that_is_merged_later() {
-    let (api, _) = start(json!({}), json!({"citizens_may_end": true}));
+    let (api, _) = start(json!({}), json!({}));
     let [kept, own] = ["1975-05-05"; 2].map(|born| api.person(data("Tư", born, "male", &vinh())));
     assert_eq!([add(&api, &kept), add(&api, &own)], ["listed"; 2]);
     let end = json!({"action": "end", "organisation": "bank", "purpose": "bank"});
@@ -360,15 +360,15 @@ fn a_refusal_covers_a_duplicate_that_is_merged_later() {
 }
 
 #[test]
-fn a_list_that_is_out_of_use_is_neither_shown_nor_ended() {
-    let (api, pins) = start(json!({}), json!({"citizens_may_end": true}));
+fn a_list_that_is_out_of_use_is_not_shown_but_can_be_ended() {
+    let (api, pins) = start(json!({}), json!({}));
     add(&api, &pins[0]);
     let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
     let mut entry = purposes["entries"][0]["entry"].take();
     entry["terms"]["customers_only"] = json!(false);
     assert_eq!(api.entry(CENTRE, 1, entry).0, 200);
     assert!(followers(&api, CITIZEN, json!({})).is_empty());
-    assert_eq!(decide(&api, "end").0, 403);
+    assert_eq!(decide(&api, "end"), (200, json!(true)));
 }
 
 #[test]
@@ -380,4 +380,17 @@ fn a_forbidden_or_impossible_birth_date_fails_only_its_row() {
     assert_eq!(results[0]["outcome"], "listed");
     assert!(results[1]["error"].to_string().contains("BNY-0204"));
     assert!(results[2]["error"].to_string().contains("date that exists"));
+}
+
+#[test]
+fn a_list_needs_a_period_unless_its_purpose_is_suspended() {
+    let (api, _) = start(json!({}), json!({}));
+    let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut entry = purposes["entries"][0]["entry"].take();
+    entry["terms"]["listing_days"] = json!(0);
+    let (status, refusal) = api.entry(CENTRE, 1, entry.clone());
+    assert_eq!(status, 400);
+    assert!(refusal.to_string().contains("listing_days"), "{refusal}");
+    entry["suspended"] = json!(true);
+    assert_eq!(api.entry(CENTRE, 1, entry).0, 200);
 }

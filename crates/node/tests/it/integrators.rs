@@ -439,7 +439,7 @@ fn a_feed_of_customers_has_only_their_later_events() {
         json!({"kinds": ["PersonRegistered", "DeathRecorded"], "area": "all", "daily_limit": 9});
     api.bank(
         json!({"identity_required": true, "feed": feed}),
-        json!({"customers_only": true}),
+        json!({"customers_only": true, "listing_days": 365}),
     );
     let pins =
         ["An", "Bình", "Chi"].map(|given| api.person(data(given, "1950-01-01", "male", &vinh())));
@@ -564,7 +564,7 @@ fn a_customer_who_is_added_during_a_wrong_merge_is_followed_after_the_parting() 
     let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 9});
     api.bank(
         json!({"released": ["name"], "feed": feed}),
-        json!({"customers_only": true}),
+        json!({"customers_only": true, "listing_days": 365}),
     );
     let [kept, own] =
         ["1975-05-05"; 2].map(|born| api.person(data("Một", born, "male", &ha_noi())));
@@ -592,7 +592,7 @@ fn a_customer_whose_import_is_undone_must_be_added_again() {
     let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 9});
     api.bank(
         json!({"released": ["name"], "feed": feed}),
-        json!({"customers_only": true}),
+        json!({"customers_only": true, "listing_days": 365}),
     );
     let (pin, import) = ("001075930001", "0000000000000007");
     let form = json!({"pin": pin, "data": data("Một", "1975-05-05", "male", &ha_noi())});
@@ -622,7 +622,7 @@ fn a_customers_events_are_the_same_for_a_short_and_a_long_backlog() {
     let feed = json!({"kinds": ["DeathRecorded"], "area": "all", "daily_limit": 9});
     api.bank(
         json!({"released": ["name"], "feed": feed}),
-        json!({"customers_only": true}),
+        json!({"customers_only": true, "listing_days": 365}),
     );
     let [kept, closed, living, stranger] =
         ["Một", "Một", "Hai", "Ba"].map(|it| api.person(data(it, "1975-05-05", "male", &ha_noi())));

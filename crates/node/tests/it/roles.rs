@@ -261,7 +261,7 @@ pub(crate) async fn populate(cluster: &TestCluster) -> String {
         "biometric_verify": true, "biometric_identify": true,
         "feed": {"kinds": ["PersonRegistered"], "area": "all", "daily_limit": 9}});
     for (number, entry) in (20..).zip([
-        json!({"id": "tax", "purpose": purpose, "terms": {"customers_only": true}}),
+        json!({"id": "tax", "purpose": purpose, "terms": {"customers_only": true, "listing_days": 365}}),
         json!({"id": "finance", "organisation": {"title": "Finance", "purposes": ["tax"]}}),
         json!({"id": "agency", "officer": {"organisation": "finance", "role": "agency"}}),
         json!({"id": "chief", "officer": {"organisation": "finance", "role": "agency"}}),

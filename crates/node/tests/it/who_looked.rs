@@ -289,7 +289,7 @@ fn pages_ranges_and_cursors_depend_only_on_the_visible_entries() {
 
 #[test]
 fn every_call_of_an_agency_is_delayed_and_none_can_borrow_a_purpose() {
-    let (api, [_, her]) = couple(90, json!({"customers_only": true}));
+    let (api, [_, her]) = couple(90, json!({"customers_only": true, "listing_days": 365}));
     let issued = api.ok(
         WARD,
         "/documents/issue",

@@ -28,6 +28,7 @@ use super::{effects, strangers};
 use crate::cards::{images::require_images, printable, specimens::require_real};
 use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
+use crate::feed::listings::require_period;
 use crate::operation::released_by;
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
@@ -230,12 +231,26 @@ pub(crate) fn check_write(
     context: &CallContext,
     method: &Method,
 ) -> Result<(), ErrorDetail> {
+    let features = || service.read_local(|view| view.features());
     match method {
         Method::Submit(request) => {
-            let level = service.read_local(|view| view.features())?.level;
-            check(service.units()?.list(), level, context.actor(), request)
+            let features = features()?;
+            check(
+                service.units()?.list(),
+                features.level,
+                context.actor(),
+                request,
+            )?;
+            require_period(features, request)
         }
-        Method::SubmitBatch(request) => check_size(request),
+        Method::SubmitBatch(request) => {
+            check_size(request)?;
+            let features = features()?;
+            request
+                .submissions
+                .iter()
+                .try_for_each(|it| require_period(features, it))
+        }
         _ => Ok(()),
     }
 }

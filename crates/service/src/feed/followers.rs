@@ -6,7 +6,6 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{PersonVersion, View, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id_typed;
-use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
 use banyan_wire::v1::{self, ErrorDetail, FollowerAction};
 
@@ -123,7 +122,7 @@ fn follower(
             .into_iter()
             .map(String::from)
             .collect(),
-        may_end: term.is_some() && purpose.terms.customers_only && purpose.terms.citizens_may_end,
+        may_end: term.is_some(),
         listing: term.as_ref().map(Term::to_wire),
     }))
 }
@@ -158,10 +157,6 @@ pub(crate) async fn change_follower(
             return Ok(None);
         };
         let ends = request.action() == FollowerAction::End;
-        if ends && seen.listing.is_some() && !seen.may_end {
-            let text = "this purpose does not let citizens end a listing; ask the organisation";
-            return Err(ErrorDetail::new(Code::NotAuthorised, text));
-        }
         let mut change = CustomerChange {
             list: Some(list.clone()),
             time_ms: now_ms,

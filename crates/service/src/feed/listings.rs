@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
-use banyan_domain::internal::{EventLog as _, Fault};
+use banyan_domain::internal::{EventLog as _, Fault, Feature, reasons};
 use banyan_domain::{
-    CalendarDate, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp, View as _,
-    ViewFault,
+    CalendarDate, EventKind, Features, PersonId, RelationshipRole, Role, Text, Timestamp,
+    View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id_typed;
@@ -16,7 +16,7 @@ use banyan_wire::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredListing, feed_update::Change,
 };
 use banyan_wire::person::date_to_wire;
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 
 use super::dispatcher::PROPOSE_TIMEOUT;
 use super::update::open_at_leader;
@@ -32,6 +32,27 @@ const PAGE: usize = 1_000;
 const EXPIRY_PERIOD: Duration = Duration::from_secs(2);
 /// How many events a new leader searches for merges that its predecessor may have left.
 const LOOK_BACK: u64 = 100_000;
+
+/// Refuses terms whose listings would never expire. Apply accepts them, because earlier releases
+/// have stored such purposes; those can still be suspended as they are.
+pub(crate) fn require_period(
+    features: Features,
+    request: &v1::SubmitRequest,
+) -> Result<(), ErrorDetail> {
+    if let Some(Kind::ChangeDirectory(change)) =
+        request.command.as_ref().and_then(|it| it.kind.as_ref())
+        && let Some(entry) = change.entry.as_ref().filter(|it| !it.suspended)
+        && entry
+            .terms
+            .as_ref()
+            .is_some_and(|it| it.customers_only && it.listing_days == 0)
+        && Feature::ListingsEnd.is_on(features)
+    {
+        let fault = reasons::LISTING_PERIOD.at("entry.terms.listing_days");
+        return Err(ErrorDetail::of_faults(&[fault]));
+    }
+    Ok(())
+}
 
 pub(super) fn list_of(context: &CallContext, purpose: &Grant) -> Option<FeedName> {
     purpose.terms.customers_only.then(|| FeedName {

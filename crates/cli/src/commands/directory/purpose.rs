@@ -77,12 +77,12 @@ pub(crate) struct Purpose {
     /// Whether the change feed has only the organisation's listed customers [initially: false]
     #[arg(long, value_name = "BOOL")]
     customers_only: Option<bool>,
-    /// Days until a customer's listing expires unless it is added again; 0 for never [initially: 0]
+    /// Days until a customer's listing expires unless it is added again; required with --customers-only
     #[arg(long, value_name = "DAYS")]
     listing_days: Option<u32>,
-    /// Whether citizens can end their own listing [initially: false]
-    #[arg(long, value_name = "BOOL")]
-    citizens_may_end: Option<bool>,
+    /// Accepted for older scripts; citizens can always end their own listing
+    #[arg(long, value_name = "BOOL", value_parser = ["true"], hide = true)]
+    citizens_may_end: Option<String>,
     #[command(flatten)]
     target: Target,
 }
@@ -161,7 +161,7 @@ impl Purpose {
         set(&mut terms.fold_names, self.fold_names.as_ref());
         set(&mut terms.customers_only, self.customers_only.as_ref());
         set(&mut terms.listing_days, self.listing_days.as_ref());
-        set(&mut terms.citizens_may_end, self.citizens_may_end.as_ref());
+        terms.citizens_may_end |= self.citizens_may_end.is_some();
         // A cluster that is not upgraded yet takes no terms.
         entry.terms = (entry.terms.is_some() || terms != v1::Terms::default()).then_some(terms);
         let it = entry

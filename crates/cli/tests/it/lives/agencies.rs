@@ -32,7 +32,7 @@ impl Agencies {
             let area = it.area.as_ref().map_or("all", |it| it.as_str());
             let options = format!(
                 "--title Feed --legal-basis Law --identity-required false --released {released} \
-                 --events {kinds} --event-area {area} --customers-only {}",
+                 --events {kinds} --event-area {area} --customers-only {} --listing-days 365",
                 it.customers.is_some()
             );
             centre(desk, &format!("purpose add feed-{at} {options}"));
