@@ -115,6 +115,15 @@ impl StoredSubscription {
         }
     }
 
+    /// Gives up or finishes a parked event. Those of its person's parked events, `related`, that
+    /// have waited behind it are sent next.
+    pub fn unpark(&mut self, sequence: u64, related: &[u64]) {
+        self.parked.retain(|it| *it != sequence);
+        let is_due =
+            |it: &u64| self.retrying.contains(it) || *it > sequence && related.contains(it);
+        self.retrying = self.parked.iter().copied().filter(is_due).collect();
+    }
+
     /// Whether both are equal, apart from their progress and the events that were set aside.
     #[must_use]
     pub fn has_settings_of(&self, other: &Self) -> bool {

@@ -178,14 +178,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
         response => response?.answer,
     };
-    if let Some(it) = response
-        .removed
-        .as_ref()
-        .filter(|it| it.backlog > 0 || !it.parked.is_empty())
-    {
-        let (backlog, parked) = (it.backlog, it.parked.len());
-        let mut text =
-            format!("removing drops a backlog of {backlog} events, and {parked} parked ones");
+    if let Some(it) = response.removed.as_ref().filter(|it| it.backlog > 0) {
+        let mut text = format!("removing drops a backlog of {} events", it.backlog);
         if !it.cursor.is_empty() {
             text += &format!("; `--from {}` reads the backlog again", it.cursor);
         }
@@ -226,6 +220,9 @@ fn listing(subscriptions: &[v1::Subscription]) -> String {
         }
         if !it.parked.is_empty() {
             state += &format!("\nparked: {:?}", it.parked);
+        }
+        if it.resume_by_ms != 0 {
+            state += &format!("\nresume by {}", crate::moment::local(it.resume_by_ms));
         }
         rows.add_row([
             format!("{}/{}\n{}", it.organisation, it.id, it.owner),

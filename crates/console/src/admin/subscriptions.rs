@@ -39,7 +39,10 @@ fn is_offered(role: Role, action: Action, it: &v1::Subscription) -> bool {
         (Role::Centre, Action::Remove) | (Role::Agency, Action::Rotate | Action::Update) => true,
         (Role::Agency, Action::Confirm) => state == "unconfirmed",
         (Role::Agency, Action::Pause) => matches!(state, "active" | "failing"),
-        (Role::Agency, Action::Resume) => matches!(state, "paused" | "gone" | "failing"),
+        (Role::Agency, Action::Resume) => {
+            matches!(state, "paused" | "gone" | "failing" | "unauthorised")
+                || state == "active" && it.resume_by_ms != 0
+        }
         (Role::Agency, Action::Retry) => !it.parked.is_empty(),
         (Role::Agency, Action::Skip) => !it.parked.is_empty() || it.failing != 0,
         _ => false,
@@ -74,8 +77,9 @@ fn cells(page: &Page, it: &v1::Subscription) -> (String, Markup) {
         td { div { strong { (id) } br; (organisation) } }
         td { div { (source) br; small.muted { (url) } } }
         td { div {
-            span.tag.good[it.state == "active"].bad[it.state == "failing"] { (state) }
+            span.tag.good[it.state == "active"].bad[it.state == "failing" || it.state == "unauthorised"] { (state) }
             br; small { (page.tf("admin.backlog", &[&page.number(it.backlog), &it.parked.len()])) }
+            @if it.resume_by_ms != 0 { br; small { (page.t("admin.resume_needed")) } }
             @if role == Role::Agency && !it.last_error.is_empty() { br; small lang="en" { (it.last_error) } }
         } }
         td { ul.row-actions {

@@ -171,6 +171,8 @@ features! {
     LateHits: RELEASE_0_5, Enabled;
     /// A card records whether its signer is a specimen.
     SpecimenCards: RELEASE_0_5, Enabled;
+    /// A subscription records its owner's certificate, and stops when that is revoked.
+    OwnerCertificates: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

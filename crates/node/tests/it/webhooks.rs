@@ -6,9 +6,13 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use axum::http::{HeaderMap, StatusCode};
+use banyan_wire::internal_v1::{FeedUpdate, StoredSubscription, feed_update::Change};
+use banyan_wire::v1;
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, SECOND, data, eventually, vinh, with};
+use super::api::{Api, BANK, CENTRE, SECOND, data, eventually, name, vinh, with};
+use super::cluster::PATIENCE;
 
 /// The given name in an event, the status of the response, the signatures, and when it arrived.
 type Attempt = (String, u16, usize, Instant);
@@ -18,6 +22,9 @@ struct Story {
     api: Api,
     status: Arc<AtomicU16>,
     attempts: Arc<Mutex<Vec<Attempt>>>,
+    /// While set, any event may be rejected.
+    chance: Arc<Mutex<Option<StdRng>>>,
+    accepted: Arc<Mutex<Vec<Value>>>,
     url: String,
 }
 
@@ -40,18 +47,32 @@ impl Story {
             api,
             status: Arc::new(status.into()),
             attempts: Arc::default(),
+            chance: Arc::default(),
+            accepted: Arc::default(),
             url,
         };
 
         let (status, attempts) = (Arc::clone(&it.status), Arc::clone(&it.attempts));
+        let (chance, accepted) = (Arc::clone(&it.chance), Arc::clone(&it.accepted));
         let receive = move |headers: HeaderMap, body: String| {
             let event: Value = body.parse().unwrap();
             let given = event["data"]["name"]["given"].as_str().unwrap().to_owned();
-            let status = if given == "Một" {
+            let is_rejected = chance
+                .lock()
+                .unwrap()
+                .as_mut()
+                .is_some_and(|it| it.random_bool(0.4));
+            let status = if is_rejected {
+                400
+            } else if given == "Một" {
                 status.load(Ordering::Relaxed)
             } else {
                 200
             };
+            accepted
+                .lock()
+                .unwrap()
+                .extend((status == 200).then_some(event));
             let signatures = headers["webhook-signature"]
                 .to_str()
                 .unwrap()
@@ -108,6 +129,17 @@ impl Story {
             attempts.retain(|it| it.1 == 200);
             (attempts.len() >= count).then_some(attempts)
         })
+    }
+
+    /// The PIN in the event with this sequence.
+    fn pin(&self, sequence: usize) -> String {
+        let request = json!({"purpose": "bank", "cursor": "start"});
+        let page = self.api.ok(BANK, "/events/read", &request);
+        page["events"][sequence - 1]["pin"].as_str().unwrap().into()
+    }
+
+    fn rename(&self, pin: &str, given: &str) {
+        super::feed::correct(&self.api, pin, json!({"name": name(given)}));
     }
 
     fn names(&self, count: usize) -> String {
@@ -248,4 +280,120 @@ fn a_reform_reaches_a_webhook_without_any_later_event() {
     let moved = json!({"province": "42", "ward": "16681"});
     it.api.person(data("Tư", "1980-02-02", "male", &moved));
     assert_eq!(it.names(7), "Một Hai Ba Một Hai Ba Tư");
+}
+
+#[test]
+fn a_persons_events_wait_behind_a_parked_one_and_count_as_backlog() {
+    for (action, sequence, last) in [("retry", 4, "Một Năm"), ("skip", 1, "Năm")] {
+        let it = Story::start(422, json!({}));
+        it.rename(&it.pin(1), "Năm");
+        it.rename(&it.pin(2), "Sáu");
+        assert_eq!(it.names(3), "Hai Ba Sáu");
+        it.until("delivered", json!(5));
+        it.until("parked", json!([1, 4]));
+        it.until("backlog", json!(2));
+        it.until("cursor", json!("start"));
+        it.status.store(200, Ordering::Relaxed);
+        assert_eq!(it.change(BANK, action, json!({"sequence": sequence})), 200);
+        it.until("backlog", json!(0));
+        assert_eq!(it.names(4), format!("Hai Ba Sáu {last}"));
+    }
+}
+
+#[test]
+fn each_persons_events_arrive_in_order_whatever_is_rejected_and_retried() {
+    let it = Story::start(200, json!({}));
+    it.delivered(3);
+    let (pins, mut versions) = ([1, 2, 3].map(|at| it.pin(at)), [1_u64; 3]);
+    for seed in 0..3 {
+        let mut rng = StdRng::seed_from_u64(seed);
+        *it.chance.lock().unwrap() = Some(StdRng::seed_from_u64(!seed));
+        for _ in 0..12 {
+            let at = rng.random_range(0..pins.len());
+            versions[at] += 1;
+            it.rename(&pins[at], ["Năm", "Sáu"][versions[at] as usize % 2]);
+            if rng.random_bool(0.3) {
+                assert_eq!(it.change(BANK, "retry", json!({})), 200);
+            }
+        }
+        *it.chance.lock().unwrap() = None;
+        eventually("an empty backlog", || {
+            assert_eq!(it.change(BANK, "retry", json!({})), 200);
+            let list = it.api.ok(BANK, "/subscriptions/list", &json!({}));
+            (list["subscriptions"][0]["backlog"] == 0).then_some(())
+        });
+        let accepted = it.accepted.lock().unwrap().clone();
+        for (pin, last) in pins.iter().zip(versions) {
+            let own = accepted.iter().filter(|event| event["pin"] == *pin);
+            let mut arrived = Vec::from_iter(own.map(|event| event["version"].as_u64().unwrap()));
+            arrived.dedup();
+            assert_eq!(arrived, Vec::from_iter(1..=last), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn revoking_the_owners_certificate_holds_the_backlog_until_a_resume() {
+    let it = Story::start(200, json!({}));
+    it.until("delivered", json!(3));
+    let cluster = &it.api.cluster;
+    let (certificate, key) = cluster
+        .pki
+        .leaf(&super::roles::leaf(&format!("client/{BANK}")));
+    let identity = tonic::transport::Identity::from_pem(&certificate, key);
+    let channel = cluster.run(async { cluster.endpoint(0, Some(identity)).connect_lazy() });
+    let resume = v1::ChangeSubscriptionRequest {
+        action: v1::SubscriptionAction::Resume.into(),
+        id: "s".into(),
+        ..Default::default()
+    };
+    let mut feed = v1::feed_client::FeedClient::new(channel);
+    cluster.run(feed.change_subscription(resume)).unwrap();
+
+    let list = super::certificates::crl(&cluster.pki.client, &certificate);
+    cluster.install(0, "crl.pem", &list).unwrap();
+    it.until("state", json!("unauthorised"));
+    it.api.person(data("Tư", "1980-02-02", "male", &vinh()));
+    eventually("the stored pause", || stored(&it).paused.then_some(()));
+    it.until("backlog", json!(1));
+    assert_eq!(it.names(3), "Một Hai Ba");
+    assert_eq!(it.change(BANK, "resume", json!({})), 200);
+    assert_eq!(it.names(4), "Một Hai Ba Tư");
+}
+
+#[test]
+fn a_subscription_of_an_earlier_release_delivers_until_its_deadline() {
+    let it = Story::start(200, json!({}));
+    it.until("delivered", json!(3));
+    let forget_credential = |resume_by_ms: i64| {
+        let service = it.api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
+        let old = StoredSubscription {
+            certificate: Default::default(),
+            credential_ms: 0,
+            resume_by_ms,
+            ..stored(&it)
+        };
+        let update = FeedUpdate {
+            revision: service.view().unwrap().feed_revision().unwrap(),
+            change: Some(Change::PutSubscription(Box::new(old))),
+            ..Default::default()
+        };
+        let proposed = service.consensus.update_feed(update, PATIENCE);
+        it.api.cluster.run(proposed).unwrap();
+    };
+    forget_credential(0);
+    eventually("the deadline", || {
+        (stored(&it).resume_by_ms > 0).then_some(())
+    });
+    it.api.person(data("Tư", "1980-02-02", "male", &vinh()));
+    it.delivered(4);
+    forget_credential(1);
+    it.until("state", json!("unauthorised"));
+    assert_eq!(it.change(BANK, "resume", json!({})), 200);
+    it.until("state", json!("active"));
+}
+
+fn stored(it: &Story) -> StoredSubscription {
+    let service = it.api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
+    service.view().unwrap().subscriptions().unwrap().remove(0)
 }

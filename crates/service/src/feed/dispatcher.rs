@@ -13,9 +13,10 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::Instant;
 
+use super::owner::{lapse, set_deadline};
 use super::pace::Pace;
 use super::page::Cache;
-use super::status::describe;
+use super::status::backlog;
 use super::worker;
 use crate::Service;
 use crate::jobs::{Job, Outcome, Placement};
@@ -93,6 +94,7 @@ pub(crate) fn jobs() -> [Job; 2] {
         |(), run| {
             Box::pin(async move {
                 checkpoint(run.service).await.map_err(|it| it.message)?;
+                set_deadline(run.service).await.map_err(|it| it.message)?;
                 Ok(Outcome::Done)
             })
         },
@@ -189,12 +191,10 @@ async fn checkpoint(service: &Service) -> Result<(), ErrorDetail> {
                     ..it.progress()
                 });
             }
-            if it.confirmed && !it.paused {
-                let status = describe(service, view, &it)?;
-                (events, seconds) = (
-                    status.backlog.max(events),
-                    status.backlog_seconds.max(seconds),
-                );
+            // Nobody has chosen the pause that follows a revocation.
+            if it.confirmed && (!it.paused || !it.held && lapse(service, &it).is_some()) {
+                let (count, age) = backlog(service, view, &it)?;
+                (events, seconds) = (count.max(events), age.max(seconds));
             }
         }
         Ok(())

@@ -11,6 +11,8 @@ mod filter;
 pub(crate) mod followers;
 pub(crate) mod listings;
 mod message;
+mod order;
+mod owner;
 mod pace;
 mod page;
 pub(crate) mod status;

@@ -6,6 +6,7 @@ use banyan_wire::internal_v1::StoredSubscription;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::cursor::{self, Position};
+use super::owner::lapse;
 use super::update::open_at_leader;
 use crate::{CallContext, Service};
 
@@ -29,13 +30,23 @@ pub(crate) async fn list_subscriptions(
     })
 }
 
-/// A subscription with its replicated progress and this node's last error.
-pub(super) fn describe(
+/// The parked events that the subscription's progress has passed.
+fn passed(it: &StoredSubscription) -> Vec<u64> {
+    let parked = it.parked.iter().copied();
+    parked
+        .filter(|sequence| *sequence <= it.delivered)
+        .collect()
+}
+
+/// The number of events that are not delivered, including parked ones, and the age of the oldest
+/// in seconds.
+pub(super) fn backlog(
     service: &Service,
     view: &ReadView,
     it: &StoredSubscription,
-) -> Result<v1::Subscription, ViewFault> {
-    let (topic, next, position) = (it.topic(), it.delivered + 1, Position::of(it));
+) -> Result<(u64, u64), ViewFault> {
+    let (topic, parked) = (it.topic(), passed(it));
+    let next = parked.iter().copied().min().unwrap_or(it.delivered + 1);
     let reserved = match topic {
         Some(_) => Default::default(),
         None => view.reserved(Series::Events)?,
@@ -58,6 +69,30 @@ pub(super) fn describe(
         let began = entered.max(since.map(|it| it.midnight_in_viet_nam()));
         oldest_ms = oldest_ms.into_iter().chain(began.map(|it| it.get())).min();
     }
+    let waiting = reserved
+        .used_through(head)
+        .saturating_sub(reserved.used_through(it.delivered));
+    let seconds = oldest_ms
+        .and_then(|then| u64::try_from((service.clock.now_ms() - then) / 1_000).ok())
+        .unwrap_or(0);
+    Ok((waiting + records + parked.len() as u64, seconds))
+}
+
+/// A subscription with its replicated progress and this node's last error.
+pub(super) fn describe(
+    service: &Service,
+    view: &ReadView,
+    it: &StoredSubscription,
+) -> Result<v1::Subscription, ViewFault> {
+    let (backlog, backlog_seconds) = backlog(service, view, it)?;
+    let position = passed(it)
+        .into_iter()
+        .min()
+        .map_or(Position::of(it), |first| Position {
+            sequence: first.saturating_sub(1),
+            units: None,
+        });
+    let lapse = lapse(service, it);
     let (last_error, failing) = service
         .feed
         .progress()
@@ -67,6 +102,7 @@ pub(super) fn describe(
     let state = match (it.paused, it.confirmed, last_error.is_empty()) {
         _ if it.held => "held",
         _ if it.gone => "gone",
+        _ if lapse.is_some() => "unauthorised",
         (true, ..) => "paused",
         (_, false, _) => "unconfirmed",
         (.., false) => "failing",
@@ -85,17 +121,13 @@ pub(super) fn describe(
         state: state.into(),
         secret_version: it.secret_version,
         delivered: it.delivered,
-        backlog: reserved
-            .used_through(head)
-            .saturating_sub(reserved.used_through(it.delivered))
-            + records,
-        backlog_seconds: oldest_ms
-            .and_then(|then| u64::try_from((service.clock.now_ms() - then) / 1_000).ok())
-            .unwrap_or(0),
-        last_error,
+        backlog,
+        backlog_seconds,
+        last_error: lapse.unwrap_or(last_error),
+        resume_by_ms: it.resume_by_ms,
         failing: if it.paused { 0 } else { failing },
         parked: it.parked.clone(),
-        cursor: match topic {
+        cursor: match it.topic() {
             Some(_) => String::new(),
             None => position.text(view, position.event(view)?.as_ref(), |_, _| Ok(true))?,
         },

@@ -14,6 +14,8 @@ use banyan_wire::v1::{
 
 use super::cursor::Cursor;
 use super::filter::{Filter, check_owner};
+use super::order::parked_with;
+use super::owner::take_over;
 use super::status::describe;
 use super::update::{Plan, commit, open_at_leader, refused};
 use crate::cluster::upgrade::check_enabled;
@@ -182,7 +184,7 @@ impl Edit<'_> {
             }
             (Action::Retry | Action::Skip, Some(old)) => {
                 check_enabled(level, FeatureLevel::RELEASE_0_3)?;
-                self.settle(old)?
+                self.settle(reading, old)?
             }
             (Action::Remove, old) => {
                 return Ok(old.map(|_| Change::RemoveSubscription(self.name.clone())));
@@ -209,8 +211,7 @@ impl Edit<'_> {
             (Action::Resume, Some(old)) => StoredSubscription {
                 paused: false,
                 gone: false,
-                owner: self.caller(),
-                ..old
+                ..take_over(self.service, self.context, old)?
             },
             (Action::Rotate, Some(old)) => {
                 match self.request.secret_version.checked_sub(old.secret_version) {
@@ -262,7 +263,8 @@ impl Edit<'_> {
             url.clone_into(&mut it.webhook.get_or_insert_default().url);
             it.confirmed = !it.webhook().osia;
             it.paused &= it.held || !it.gone;
-            (it.gone, it.owner) = (false, self.caller());
+            it.gone = false;
+            return take_over(self.service, self.context, it);
         }
         Ok(it)
     }
@@ -272,24 +274,31 @@ impl Edit<'_> {
         checked.map_err(|rule| refused(format!("the URL {rule}")).because("subscription.url", &[]))
     }
 
-    /// Sends parked events again, or gives one up.
-    fn settle(&self, mut it: StoredSubscription) -> Result<StoredSubscription, ErrorDetail> {
+    /// Sends parked events again, or gives one up. The person's other parked events are sent too.
+    fn settle(
+        &self,
+        reading: &ReadSnapshot,
+        mut it: StoredSubscription,
+    ) -> Result<StoredSubscription, ErrorDetail> {
         let sequence = self.request.sequence;
+        let related = reading.read(|view| parked_with(view, &it.parked, sequence))?;
         if self.request.action() == Action::Retry {
             if sequence != 0 && !it.parked.contains(&sequence) {
                 return Err(refused("no event with this sequence is parked")
                     .because("subscription.not_parked", &[]));
             }
-            let again =
-                |parked: &u64| [0, *parked].contains(&sequence) || it.retrying.contains(parked);
+            let again = |parked: &u64| {
+                [0, *parked].contains(&sequence)
+                    || related.contains(parked)
+                    || it.retrying.contains(parked)
+            };
             it.retrying = it.parked.iter().copied().filter(again).collect();
             return Ok(it);
         }
         let progress = self.service.feed.progress();
         let progress = progress.get(&it.salt);
         if it.parked.contains(&sequence) {
-            it.parked.retain(|it| *it != sequence);
-            it.retrying.retain(|it| *it != sequence);
+            it.unpark(sequence, &related);
         } else if sequence != 0 && progress.is_some_and(|it| it.failing == sequence) {
             it.skipped = sequence;
         } else if sequence == 0
@@ -333,7 +342,6 @@ impl Edit<'_> {
             name: Some(self.name.clone()),
             confirmed: !webhook.osia,
             webhook: Some(webhook),
-            owner: self.caller(),
             salt: self.service.salts(1)[0],
             ..Default::default()
         };
@@ -349,7 +357,7 @@ impl Edit<'_> {
             new.units = from.units;
             from.sequence
         };
-        self.with_next_secret(new, false)
+        self.with_next_secret(take_over(self.service, self.context, new)?, false)
     }
 
     /// The request's webhook, validated, authorised and in its stored form. `on_reject` is the
@@ -423,9 +431,5 @@ impl Edit<'_> {
             key_check: self.service.webhooks()?.key_check(),
             ..old
         })
-    }
-
-    fn caller(&self) -> String {
-        self.context.actor().principal.as_str().to_owned()
     }
 }

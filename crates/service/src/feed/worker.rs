@@ -16,6 +16,8 @@ use super::cursor::{self, Position};
 use super::events::{DELIVER, scan, with_reader};
 use super::filter::{Filter, Scope, check_owner};
 use super::message::Message;
+use super::order::{parked_of, parked_with};
+use super::owner::lapse;
 use super::page::{Page, Source};
 use super::subscriptions::{PARK, SKIP};
 use super::update::{commit, refused};
@@ -38,6 +40,8 @@ const STALENESS_MAX_MS: u64 = 1_000;
 enum Step {
     Idle,
     Loaded,
+    /// The message with this sequence follows a parked event, and cannot be parked itself.
+    Blocked(u64),
     /// With the message's sequence.
     Sent(u64, Result<(), Failure>),
 }
@@ -82,6 +86,11 @@ pub(super) async fn run(
                 }
             }
             Ok(Step::Loaded) => worker.report("", 0),
+            Ok(Step::Blocked(sequence)) => {
+                let cause = "an earlier event of this person is parked; retry or skip it";
+                worker.report(cause, sequence);
+                worker.wait(RECHECK).await;
+            }
             Ok(Step::Sent(_, Ok(()))) => {
                 worker.service.metrics.webhooks.deliveries.inc();
                 backoff = BACKOFF_MIN;
@@ -137,7 +146,7 @@ impl Worker {
             .map_err(|rule| refused(format!("the URL {rule}")))?;
         self.again
             .take_if(|it| !stored.retrying.contains(&it.sequence));
-        if let (None, Some(sequence)) = (&self.again, stored.retrying.first()) {
+        if let (None, Some(sequence)) = (&self.again, stored.retrying.iter().min()) {
             return self.load_parked(reading, &context, *sequence).await;
         }
         let is_again = self.again.is_some();
@@ -159,8 +168,24 @@ impl Worker {
             self.advance().await?;
             return Ok(Step::Loaded);
         }
+        let source = message.source.map(|it| it.0);
+        let related = reading.read(|view| match source {
+            Some(Source::Event(event)) => parked_of(view, &stored.parked, event.person),
+            Some(Source::Reform(person)) => parked_of(view, &stored.parked, person),
+            None => Ok(Vec::new()),
+        })?;
         // A slow subscriber must not pin a snapshot.
         drop(reading);
+        if related.iter().any(|it| *it < sequence) {
+            let has_room = is_again || stored.parked.len() < PARKED_MAX;
+            if !has_room || matches!(source, Some(Source::Reform(_))) {
+                return Ok(Step::Blocked(sequence));
+            }
+            return Box::pin(self.park(sequence)).await.map(|_| Step::Loaded);
+        }
+        if lapse(&self.service, &stored).is_some() {
+            return Box::pin(self.stop_for_owner()).await.map(|()| Step::Idle);
+        }
         let post = message.post(&self.subscription, &secrets, self.service.clock.now_ms());
         Ok(Step::Sent(sequence, webhooks.transport.deliver(post).await))
     }
@@ -175,12 +200,45 @@ impl Worker {
         Ok(())
     }
 
-    async fn unpark(&self, sequence: u64) -> Result<(), ErrorDetail> {
-        let remove = |it: &mut StoredSubscription| {
-            it.parked.retain(|it| *it != sequence);
-            it.retrying.retain(|it| *it != sequence);
+    /// The parked events of an event's person.
+    fn related(&self, sequence: u64) -> Result<Vec<u64>, ErrorDetail> {
+        self.service.read_local(|view| {
+            let stored = view.subscription(self.subscription.name())?;
+            parked_with(view, &stored.unwrap_or_default().parked, sequence)
+        })
+    }
+
+    /// Sets an event aside, and ends the retry of its person's later ones. Returns false if there
+    /// is no room.
+    async fn park(&self, sequence: u64) -> Result<bool, ErrorDetail> {
+        let related = self.related(sequence)?;
+        let park = |it: &mut StoredSubscription| {
+            it.retrying
+                .retain(|it| *it < sequence || !related.contains(it));
+            if !it.parked.contains(&sequence) && it.parked.len() < PARKED_MAX {
+                it.parked.push(sequence);
+            }
         };
+        let stored = self.store("ParkEvent", &park).await?;
+        Ok(stored.parked.contains(&sequence))
+    }
+
+    async fn unpark(&self, sequence: u64) -> Result<(), ErrorDetail> {
+        let related = self.related(sequence)?;
+        let remove = |it: &mut StoredSubscription| it.unpark(sequence, &related);
         self.store("UnparkEvent", &remove).await.map(drop)
+    }
+
+    /// Stores a pause, so that a leader with another revocation list does not deliver either.
+    async fn stop_for_owner(&self) -> Result<(), ErrorDetail> {
+        let subscription = self.subscription.name().to_string();
+        tracing::warn!(subscription, "a webhook stops until its owner resumes it");
+        // The owner may have resumed it meanwhile.
+        let stop = |it: &mut StoredSubscription| {
+            let has_lapsed = lapse(&self.service, it).is_some();
+            it.paused |= has_lapsed;
+        };
+        self.store("PauseSubscription", &stop).await.map(drop)
     }
 
     /// Stops after 410, and sets a rejected event aside. Returns false if it must be retried.
@@ -197,23 +255,13 @@ impl Worker {
         let (Some(400 | 413 | 422), Some((source, _))) = (failure.status, source) else {
             return Ok(false);
         };
-        let park = |it: &mut StoredSubscription| {
-            it.retrying.retain(|it| *it != sequence);
-            if !it.parked.contains(&sequence) && it.parked.len() < PARKED_MAX {
-                it.parked.push(sequence);
-            }
-        };
         let subscription = self.subscription.name().to_string();
         match self.subscription.webhook().on_reject.as_str() {
             SKIP => self.advance().await?,
             // A reform's event cannot be made again from its number.
             PARK if matches!(source, Source::Reform(_)) => return Ok(false),
             // The next step passes over it.
-            PARK if self
-                .store("ParkEvent", &park)
-                .await?
-                .parked
-                .contains(&sequence) => {}
+            PARK if self.park(sequence).await? => {}
             _ => return Ok(false),
         }
         tracing::warn!(
