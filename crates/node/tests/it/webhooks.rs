@@ -311,7 +311,8 @@ fn each_persons_events_arrive_in_order_whatever_is_rejected_and_retried() {
         for _ in 0..12 {
             let at = rng.random_range(0..pins.len());
             versions[at] += 1;
-            it.rename(&pins[at], ["Năm", "Sáu"][versions[at] as usize % 2]);
+            let names = [["Năm", "Sáu"], ["Bảy", "Tám"], ["Chín", "Mười"]];
+            it.rename(&pins[at], names[at][versions[at] as usize % 2]);
             if rng.random_bool(0.3) {
                 assert_eq!(it.change(BANK, "retry", json!({})), 200);
             }
@@ -374,7 +375,13 @@ fn a_subscription_of_an_earlier_release_delivers_until_its_deadline() {
             ..stored(&it)
         };
         let update = FeedUpdate {
-            revision: service.view().unwrap().feed_revision().unwrap(),
+            revision: service
+                .stores
+                .state
+                .view()
+                .unwrap()
+                .feed_revision()
+                .unwrap(),
             change: Some(Change::PutSubscription(Box::new(old))),
             ..Default::default()
         };
@@ -395,5 +402,12 @@ fn a_subscription_of_an_earlier_release_delivers_until_its_deadline() {
 
 fn stored(it: &Story) -> StoredSubscription {
     let service = it.api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
-    service.view().unwrap().subscriptions().unwrap().remove(0)
+    service
+        .stores
+        .state
+        .view()
+        .unwrap()
+        .subscriptions()
+        .unwrap()
+        .remove(0)
 }

@@ -49,8 +49,7 @@ pub(crate) async fn submit(
         salt,
         None,
     )?;
-    require_printable(service, prepared.envelope.get())?;
-    require_real(service, prepared.envelope.get()).await?;
+    require_acceptable(service, prepared.envelope.get()).await?;
     if prepared.dry_run {
         let view = service.view()?;
         let judged = judge(service, &view, prepared.envelope.get(), true)?;
@@ -112,12 +111,10 @@ pub(crate) async fn submit_batch(
     let units = service.units()?;
     let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
     for (prepared, submission) in prepared.zip(submissions) {
-        let mut text = prepared
-            .as_ref()
-            .map_or(Ok(()), |it| require_printable(service, it.envelope.get()));
-        if let Ok(it) = &prepared {
-            text = text.and(require_real(service, it.envelope.get()).await);
-        }
+        let text = match &prepared {
+            Ok(it) => require_acceptable(service, it.envelope.get()).await,
+            Err(_) => Ok(()),
+        };
         if let Err(detail) = &text
             && is_transient(detail)
         {
@@ -231,26 +228,12 @@ pub(crate) fn check_write(
     context: &CallContext,
     method: &Method,
 ) -> Result<(), ErrorDetail> {
-    let features = || service.read_local(|view| view.features());
     match method {
         Method::Submit(request) => {
-            let features = features()?;
-            check(
-                service.units()?.list(),
-                features.level,
-                context.actor(),
-                request,
-            )?;
-            require_period(features, request)
+            let level = service.read_local(|view| view.features())?.level;
+            check(service.units()?.list(), level, context.actor(), request)
         }
-        Method::SubmitBatch(request) => {
-            check_size(request)?;
-            let features = features()?;
-            request
-                .submissions
-                .iter()
-                .try_for_each(|it| require_period(features, it))
-        }
+        Method::SubmitBatch(request) => check_size(request),
         _ => Ok(()),
     }
 }
@@ -319,6 +302,13 @@ pub(crate) fn next_place(service: &Service, view: &ReadView) -> Result<ApplyCont
         ordinal: 0,
         time: Timestamp(service.clock.now_ms()),
     })
+}
+
+/// The checks that the leader makes before proposing, and that apply does not repeat.
+async fn require_acceptable(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
+    require_printable(service, envelope)?;
+    require_period(service, envelope)?;
+    require_real(service, envelope).await
 }
 
 /// Refuses a card step that would be accepted although the card cannot be printed. A retry, or a

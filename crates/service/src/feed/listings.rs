@@ -6,7 +6,7 @@ use std::time::Duration;
 use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::internal::{EventLog as _, Fault, Feature, reasons};
 use banyan_domain::{
-    CalendarDate, EventKind, Features, PersonId, RelationshipRole, Role, Text, Timestamp,
+    CalendarDate, Command, Envelope, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp,
     View as _, ViewFault,
 };
 use banyan_storage::ReadView;
@@ -16,7 +16,7 @@ use banyan_wire::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredListing, feed_update::Change,
 };
 use banyan_wire::person::date_to_wire;
-use banyan_wire::v1::{self, ErrorDetail, command::Kind};
+use banyan_wire::v1::{self, ErrorDetail};
 
 use super::dispatcher::PROPOSE_TIMEOUT;
 use super::update::open_at_leader;
@@ -35,18 +35,12 @@ const LOOK_BACK: u64 = 100_000;
 
 /// Refuses terms whose listings would never expire. Apply accepts them, because earlier releases
 /// have stored such purposes; those can still be suspended as they are.
-pub(crate) fn require_period(
-    features: Features,
-    request: &v1::SubmitRequest,
-) -> Result<(), ErrorDetail> {
-    if let Some(Kind::ChangeDirectory(change)) =
-        request.command.as_ref().and_then(|it| it.kind.as_ref())
-        && let Some(entry) = change.entry.as_ref().filter(|it| !it.suspended)
-        && entry
-            .terms
-            .as_ref()
-            .is_some_and(|it| it.customers_only && it.listing_days == 0)
-        && Feature::ListingsEnd.is_on(features)
+pub(crate) fn require_period(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
+    if let Command::DirectoryWithTerms(change, terms) = &envelope.command
+        && terms.customers_only
+        && terms.listing_days.is_none()
+        && !change.entry.suspended
+        && Feature::ListingsEnd.is_on(service.read_local(|view| view.features())?)
     {
         let fault = reasons::LISTING_PERIOD.at("entry.terms.listing_days");
         return Err(ErrorDetail::of_faults(&[fault]));
