@@ -196,7 +196,7 @@ fn an_entry_limits_its_officers_certificates() {
     let api = start();
     let person = || data("An", "1980-01-01", "male", &vinh());
     let request = json!({"pin": api.person(person())});
-    let units = json!([{"unit": "16690", "name": "Phường Chung", "above": "40",
+    let units = json!([{"unit": "16690", "name": "Phường Chung", "above": "412",
         "heir_of": ["16681", "16690"]}]);
     let reform = json!({"since": super::api::day(0), "units": units});
     api.accepts(CENTRE, "reform_units", reform);
