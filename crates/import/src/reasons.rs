@@ -68,6 +68,8 @@ banyan_domain::reason_table! {
     TURNED_DATE = "the spreadsheet has turned this into a date: retype it in a text cell";
     DATE_ORDER = "is ambiguous, because other dates in the file have the month first: write \
         yyyy-mm-dd";
+    ETHNIC_CODE = "means different groups in the two official lists: write the group's name, or \
+        give --ethnic-codes qcvn (04 is Mường) or 1979 (04 is Hoa)";
     ZEROS = "must be {} digits; {*}";
     ROUNDED = "was rounded by a spreadsheet: format the column as text and retype it";
     UNIT_UNKNOWN = "names no unit of this area on the form's date: enter the code";
@@ -129,10 +131,9 @@ banyan_domain::reason_table! {
     NOTE_HEADER = "the header is on line {}; the lines above it are skipped";
     NOTE_HEADERS = "lines {} to {} are read as one header";
     NOTE_FOOTER = "rows of the footer from line {} on, skipped: {}";
-    NOTE_FOOTER_REMARK = "line {} of the footer says that somebody has died or left, and changes \
-        no row";
-    NOTE_QCVN = "ethnic codes are read as in QCVN 109, where 04 is Mường; if 04 is Hoa, use \
-        --ethnic-codes 1979";
+    NOTE_FOOTER_REMARK = "line {} of the footer says that somebody has died or left: remove \
+        those rows or give each death in death_date, and then delete that line";
+    NOTE_QCVN = "ethnic codes are read as in QCVN 109, where 04 is Mường";
     NOTE_1979 = "ethnic codes are read as in the 1979 list, where 04 is Hoa, and stored as in \
         QCVN 109";
     COUNT_NO_HOUSEHOLD = "members who join no household without its number or the head's PIN";

@@ -110,7 +110,8 @@ pub(crate) struct Import {
     /// Value for a column that is missing or empty; {sheet} in VALUE stands for the sheet's name
     #[arg(long, value_name = "COLUMN=VALUE")]
     set: Vec<Supplied>,
-    /// Numbering of ethnic groups in the file: qcvn (04 is Mường) or 1979 (04 is Hoa) [default: qcvn]
+    /// Numbering of ethnic groups in the file: qcvn (04 is Mường) or 1979 (04 is Hoa); without
+    /// it, a list's codes on which the two differ are refused
     #[arg(long, value_name = "LIST")]
     ethnic_codes: Option<EthnicCodes>,
     /// Import hidden and struck-out rows instead of refusing them
@@ -151,7 +152,7 @@ impl Import {
         let mut settings = Settings::default();
         settings.map.clone_from(&self.map);
         settings.supplied.clone_from(&self.set);
-        settings.ethnic_codes = self.ethnic_codes.unwrap_or_default();
+        settings.ethnic_codes = self.ethnic_codes;
         settings.include_hidden = self.include_hidden;
         let office = self.office.iter().map(|it| format!("office={it}"));
         let number = self
@@ -319,6 +320,13 @@ pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failur
         ));
     }
     let source = open(import)?;
+    if source.reader.table().is_some_and(|it| it.is_list())
+        && !from_pipe(&import.file)
+        && import.file.is_file()
+        && let Some(list) = open(import)?.reader.into_table()
+    {
+        list.check_footers().map_err(rows::unreadable)?;
+    }
     if import.update {
         return update::run(global, import, source.reader).await;
     }

@@ -18,6 +18,10 @@ pub(super) async fn show(page: Page) -> Reply {
         "import.problem",
     ]
     .map(|key| page.t(key));
+    let numberings = vec![
+        ("qcvn".to_owned(), page.t("import.codes_qcvn").to_owned()),
+        ("1979".to_owned(), page.t("import.codes_1979").to_owned()),
+    ];
     let body = html! {
         (super::tabs(&page))
         p.lead { (page.t("import.lead")) " " a href="/console/import/template" { (page.t("import.template")) } }
@@ -36,7 +40,7 @@ pub(super) async fn show(page: Page) -> Reply {
                     (text("reason", "field.reason", "import.reason_hint"))
                     (field(Field::check("distinct", "import.distinct")))
                     (field(Field::check("hidden_rows", "import.hidden_rows")))
-                    (field(Field::check("codes_1979", "import.codes_1979")))
+                    (field(Field::select("ethnic_codes", "import.ethnic_codes", numberings).optional()))
                 }
                 div id="import-columns" {}
                 button.button.secondary name="step" value="preview" { (page.t("import.preview")) }

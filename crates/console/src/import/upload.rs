@@ -4,7 +4,7 @@ use std::path::Path;
 
 use axum::body::Bytes;
 use banyan_domain::internal::FaultReason;
-use banyan_import::forms::{Column, EthnicCodes, Format, Reader, Row, Settings};
+use banyan_import::forms::{Column, Format, Reader, Row, Settings};
 use banyan_import::internal::{List, OpenFault, Rivals, RowFault};
 use banyan_import::table::Options;
 use banyan_wire::errors::Code;
@@ -79,8 +79,8 @@ impl Source {
             settings.map.push(format!("{position}={target}").parse()?);
         }
         settings.include_hidden = input.checked("hidden_rows");
-        if input.checked("codes_1979") {
-            settings.ethnic_codes = EthnicCodes::List1979;
+        if input.checked("ethnic_codes") {
+            settings.ethnic_codes = Some(input.get("ethnic_codes").parse()?);
         }
         let number = format!("{}/{{line}}", input.get("list"));
         for (option, column, value) in [
@@ -172,7 +172,12 @@ impl Source {
         };
         while let Some(row) = list.next(&mut reader) {
             self.check(stop)?;
-            let row = row.map_err(|_| self.invalid())?;
+            let row = row.map_err(|error| {
+                let reason = error
+                    .get_ref()
+                    .and_then(|it| it.downcast_ref::<FaultReason>());
+                reason.map_or_else(|| self.invalid(), |it| self.language.reason_text(it))
+            })?;
             rivals.learn(&row);
             upload.total += 1;
             if upload.total > ROWS_MAX {

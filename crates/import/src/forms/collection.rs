@@ -23,7 +23,7 @@ pub struct Collection<R> {
     count: u64,
     ended: bool,
     is_update: bool,
-    ethnic_codes: EthnicCodes,
+    ethnic_codes: Option<EthnicCodes>,
     tally: Tally,
 }
 
@@ -64,14 +64,14 @@ impl<R: BufRead> Collection<R> {
             count: 0,
             ended: false,
             is_update: false,
-            ethnic_codes: EthnicCodes::default(),
+            ethnic_codes: None,
             tally: Tally::default(),
         })
     }
 
-    /// Reads the codes of ethnic groups in this numbering.
+    /// Reads the codes of ethnic groups in this numbering, instead of the regulation's.
     #[must_use]
-    pub fn with_ethnic_codes(self, ethnic_codes: EthnicCodes) -> Self {
+    pub fn with_ethnic_codes(self, ethnic_codes: Option<EthnicCodes>) -> Self {
         Self {
             ethnic_codes,
             ..self
@@ -134,6 +134,8 @@ impl<R: BufRead> Collection<R> {
         form.set(Column::FormNumber, &form_number);
         let mut faults = Vec::new();
         let mut values = citizen.values();
+        let group = values.iter().find(|(path, _)| path == "DanToc/TenGoi");
+        let group = group.and_then(|(_, name)| text::ETHNICITIES.code(name).ok());
         // A name counts only where there is no code.
         values.sort_by_key(|(path, _)| path.ends_with("/TenGoi"));
         for (path, text) in values {
@@ -148,7 +150,14 @@ impl<R: BufRead> Collection<R> {
         let ordinal = self.count - 1;
         let key_bits = key_bits(ordinal, Vec::from_iter(form.values()).join("\0").as_bytes());
         placeholder::clear(&mut form, &mut self.tally, &mut faults);
-        self.ethnic_codes.convert(&mut form);
+        // A name that contradicts its code shows that the file may not use the regulation's codes.
+        let agrees =
+            |group: String| text::ETHNICITIES.code(form.get(Column::Ethnicity)) == Ok(group);
+        let implied = group.is_none_or(agrees).then_some(EthnicCodes::Qcvn);
+        faults.extend(EthnicCodes::convert(
+            self.ethnic_codes.or(implied),
+            &mut form,
+        ));
         Row {
             line: citizen.line,
             ordinal,
@@ -362,6 +371,17 @@ mod tests {
                 );
             }
         }
+    }
+
+    #[test]
+    fn an_ambiguous_code_must_agree_with_its_name() {
+        let row = |name: &str| {
+            let group = format!("04</MaDanToc><TenGoi>{name}");
+            let file = SAMPLE.replace("03</MaDanToc><TenGoi>Thái", &group);
+            read(file.as_bytes()).unwrap().remove(0)
+        };
+        assert_eq!(person(&row("Mường")).1.ethnicity, "04");
+        assert_eq!(row("Hoa").content.unwrap_err()[0].column, "ethnicity");
     }
 
     #[test]

@@ -42,20 +42,21 @@ pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io
     Ok(false)
 }
 
-/// Skips the footer that the record opens, and returns the notes about it.
-pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<Vec<FaultReason>> {
-    let (line, mut count, mut notes) = (table.line(), 0, Vec::new());
+/// Skips the footer that the record opens, and returns the note about it. A footer that tells of
+/// a death or a departure refuses the file, because it does not say which row is meant.
+pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
+    let (line, mut count) = (table.line(), 0);
     loop {
         count += 1;
         if table
             .loose_cells()
             .any(super::placeholder::tells_of_departure)
         {
-            notes.push(reasons::NOTE_FOOTER_REMARK.with(&[&table.line()]));
+            let reason = reasons::NOTE_FOOTER_REMARK.with(&[&table.line()]);
+            return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
         }
         if !table.advance()? {
-            notes.insert(0, reasons::NOTE_FOOTER.with(&[&line, &count]));
-            return Ok(notes);
+            return Ok(reasons::NOTE_FOOTER.with(&[&line, &count]));
         }
     }
 }

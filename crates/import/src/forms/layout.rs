@@ -4,15 +4,17 @@ use std::borrow::Cow;
 use std::io::BufRead;
 
 use banyan_domain::internal::FaultReason;
+use banyan_wire::csv::unescaped;
 use unicode_normalization::char::is_combining_mark;
 
+use super::list::VERSION_COLUMN;
 use super::names::{REFUSAL, Target};
 use super::placeholder::{
     DITTO_REFUSED, is_ditto, is_placeholder, may_be_mark, tells_of_departure,
 };
 use super::places::{self, Place};
 use super::tally::Tally;
-use super::{Column, Form, OpenFault, RowFault, Settings, header, repair};
+use super::{COLUMNS, Column, Form, OpenFault, RowFault, Settings, header, repair};
 use crate::reasons::typed as reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font, hamlet};
@@ -112,6 +114,21 @@ impl Layout {
                 || self.position(Column::HeadFamilyName).is_some())
     }
 
+    /// Whether the header has every column of the template, as [`super::Writer`] writes it.
+    pub(super) fn is_complete(&self) -> bool {
+        let own = &self.names[..self.width];
+        COLUMNS
+            .iter()
+            .all(|column| own.iter().any(|name| name == column.name()))
+    }
+
+    /// Whether the record is a row that `person export` wrote.
+    pub(super) fn is_exported<R: BufRead>(&self, table: &Table<R>) -> bool {
+        let position = self.names.iter().position(|it| it == VERSION_COLUMN);
+        let version = position.and_then(|at| table.loose_cells().nth(at));
+        version.is_some_and(|it| !it.trim().is_empty())
+    }
+
     /// The cells of the record as they are displayed, with the supplied values. Those of places
     /// are left out unless `with_places`, because the row's address decides whether they apply.
     pub(super) fn cells<'a, R: BufRead>(
@@ -120,6 +137,9 @@ impl Layout {
         with_places: bool,
     ) -> Result<Vec<Cow<'a, str>>, FaultReason> {
         let displayed = |(index, stored): (usize, &'a str)| {
+            if table.sheet.is_none() {
+                return unescaped(stored);
+            }
             let (Some(shown), Some(column)) = (table.shown(index), self.targets[index].column())
             else {
                 return Cow::Borrowed(stored);
@@ -216,7 +236,8 @@ impl Layout {
             if !cell.is_empty()
                 && let Target::Column(column) = self.targets[index]
             {
-                has_marks |= may_be_mark(cell);
+                let cell = unescaped(cell);
+                has_marks |= may_be_mark(&cell);
                 form.set(column, cell);
             }
         }

@@ -31,7 +31,7 @@ fn open<'a>(file: &'a [u8], flags: &[&str]) -> Result<Reader<&'a [u8]>, OpenErro
         match flag.split_once(' ').unwrap_or((flag, "")) {
             ("map", value) => settings.map.push(value.parse().unwrap()),
             ("set", value) => settings.supplied.push(value.parse().unwrap()),
-            ("ethnic-codes", value) => settings.ethnic_codes = value.parse().unwrap(),
+            ("ethnic-codes", value) => settings.ethnic_codes = Some(value.parse().unwrap()),
             ("include-hidden", _) => settings.include_hidden = true,
             ("encoding", value) => options.encoding = Some(value.into()),
             ("sheet", value) => options.sheet = Some(value.into()),
@@ -370,7 +370,13 @@ fn any_list_reads_the_same_after_resuming_at_any_row() {
 fn names_from_the_lists_become_codes() {
     let codes = |it: v1::PersonData| format!("{} {}", it.ethnicity, it.religion);
     let file = sample("ethnic-and-religion.csv");
-    read(&file, &[])
+    read(&file, &[]).has(
+        codes,
+        &["23 00", "21 00", "08 08", "01 02", "!--ethnic-codes"],
+    );
+    list("Dân tộc", &["Lò A;1", "Lò B;6", "Lò C;nt"], &[])
+        .has(codes, &["01 ", "!--ethnic-codes", "!--ethnic-codes"]);
+    read(&file, &["ethnic-codes qcvn"])
         .has(codes, &["23 00", "21 00", "08 08", "01 02", "04 77"])
         .notes("04 is Mường");
     read(&file, &["ethnic-codes 1979"])
@@ -394,6 +400,70 @@ fn names_from_the_lists_become_codes() {
     let changed =
         (1..=54).filter(|it| banyan_wire::text::ethnicity_of_1979(*it) != Some(format!("{it:02}")));
     assert_eq!(changed.count(), 37);
+}
+
+#[test]
+fn only_a_complete_text_file_of_forms_implies_its_ethnic_codes() {
+    let header = "form_number,office,family_name,given_name,birth_date,sex,\
+        birth_registration_province,ethnicity";
+    let row = "1,CA.40,Lò,An,1990,male,40,04";
+    let ethnicity = |it: v1::PersonData| it.ethnicity;
+    read(format!("{header}\n{row}\n"), &[]).has(ethnicity, &["!--ethnic-codes"]);
+
+    let mut form = Form::new();
+    for (name, value) in header.split(',').zip(row.split(',')) {
+        form.set(Column::of_name(name).unwrap(), value);
+    }
+    form.set(Column::Nationalities, "VN");
+    let mut writer = Writer::new(Vec::new(), Format::Csv).unwrap();
+    writer.write(&form).unwrap();
+    let file = writer.finish().unwrap();
+    read(&file, &[]).has(ethnicity, &["04"]);
+
+    let names = Vec::from_iter(COLUMNS.iter().map(|it| it.name().to_owned()));
+    let book = |cells: Vec<String>| write_workbook(&names, &[cells]).unwrap();
+    let reader = || open(&file, &[]).unwrap();
+    read(book(reader().cells_at(2).unwrap()), &[]).has(ethnicity, &["!--ethnic-codes"]);
+    read(book(reader().copy_at(2).unwrap()), &[]).has(ethnicity, &["04"]);
+}
+
+#[test]
+fn a_footer_that_tells_of_a_death_refuses_the_file() {
+    let check = |footer: &str| {
+        let file = format!(
+            "Họ và tên;Ngày sinh;Giới tính;Mã tỉnh khai sinh\nLò An;1990;Nam;40\nGhi chú: {footer}\n"
+        );
+        open(file.as_bytes(), &PLAIN).unwrap().check_footers()
+    };
+    check("lập theo sổ").unwrap();
+    let error = check("ông An đã chết").unwrap_err().to_string();
+    assert!(
+        error.contains("line 3") && error.contains("death_date"),
+        "{error}"
+    );
+}
+
+#[test]
+fn an_export_is_read_as_it_was_stored() {
+    let header = "form_number,office,family_name,given_name,birth_date,sex,\
+        birth_registration_province,permanent_province,permanent_detail,father_full_name,\
+        record_version";
+    let header = Vec::from_iter(header.split(',').map(str::to_owned));
+    let details = ["- Xóm 3", "'- Xóm 3", "'Xóm 3", "Xóm 3; -4", "=1,\"2\""];
+    let father = "Ông Nguyễn Văn Ba";
+    let rows = details.map(|detail| {
+        let cells = [
+            "R1", "C06", "Lò", "An", "1990", "male", "40", "40", detail, father, "1_1",
+        ];
+        cells.map(str::to_owned).to_vec()
+    });
+    let lines = [&header].into_iter().chain(&rows);
+    let text = String::from_iter(lines.map(|it| banyan_wire::csv::line(it)));
+    for file in [text.into_bytes(), write_workbook(&header, &rows).unwrap()] {
+        read(file, &[])
+            .has(|it| it.permanent_residence.unwrap().detail, &details)
+            .has(|it| it.father.unwrap().name.unwrap().family, &["Ông"; 5]);
+    }
 }
 
 #[test]

@@ -127,14 +127,19 @@ pub(super) fn is_placeholder(column: Column, text: &str) -> bool {
     }
 }
 
-/// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
+/// Removes titles and remarks from the names of a form, and then [clears its marks](clear_marks).
 pub(super) fn clear(form: &mut Form, tally: &mut Tally, faults: &mut Vec<RowFault>) {
-    const CLEARED: FaultReason = reasons::COUNT_CLEARED;
     for family in RELATIVES {
         drop_title(form, family, tally);
         drop_remark(form, family, tally);
     }
     drop_title(form, Column::FamilyName, tally);
+    clear_marks(form, tally, faults);
+}
+
+/// Empties the placeholders of a form, and refuses the ditto marks that remain in it.
+pub(super) fn clear_marks(form: &mut Form, tally: &mut Tally, faults: &mut Vec<RowFault>) {
+    const CLEARED: FaultReason = reasons::COUNT_CLEARED;
     if before_remark(form, Column::FamilyName).is_some() {
         let cause = reasons::NAME_REMARK;
         faults.push(RowFault::of(Column::GivenName, cause));

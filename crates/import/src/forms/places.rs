@@ -80,6 +80,10 @@ pub(super) fn read(
     } else if units[2].is_empty() && given[2].is_empty() && !parts[3].is_empty() {
         tally.count(reasons::COUNT_NO_WARD);
     } else if lookup.namesake_district(units).is_some() {
+        // The ward decides which office a resident belongs to.
+        if !lookup.is_past && (given[2].is_empty() || !lookup.agree(units, given)) {
+            return Err(reasons::WARD_OR_DISTRICT);
+        }
         tally.count(reasons::COUNT_NAMESAKE);
     }
     if units[2].is_empty() && !given[2].is_empty() && !is_abroad(&parts) {

@@ -15,8 +15,8 @@ use super::sections::{self, Divider};
 use super::sheets::{self, Sheets};
 use super::tally::Tally;
 use super::{
-    COLUMNS, Column, Form, FormFault, Format, HeaderFault, Mapping, OpenFault, RowFault, Settings,
-    command, faults, footer, header, json, placeholder, repair,
+    COLUMNS, Column, EthnicCodes, Form, FormFault, Format, HeaderFault, Mapping, OpenFault,
+    RowFault, Settings, command, faults, footer, header, json, placeholder, repair,
 };
 use crate::reasons::typed as reasons;
 use crate::table::{Options, Table};
@@ -68,6 +68,8 @@ pub struct Reader<R: BufRead> {
     format: Format,
     layout: Layout,
     settings: Settings,
+    /// The numbering that the user or the file's format names.
+    ethnic_codes: Option<EthnicCodes>,
     /// `None` for JSON and canonical CSV, whose rows are read alone.
     context: Option<Context>,
     notes: Vec<FaultReason>,
@@ -264,7 +266,12 @@ impl<R: BufRead> Reader<R> {
         let table = sheets.tables.pop_front().ok_or(OpenFault::Empty)?;
         let layout = Layout::new(sheets.names, options, settings)?;
         let is_list = format == Format::Csv && (table.sheet.is_some() || !layout.is_canonical());
+        // These are Banyan's own formats for programs, which define their codes as the API does.
+        let is_own = format == Format::JsonLines || table.sheet.is_none() && layout.is_complete();
         Ok(Self {
+            ethnic_codes: settings
+                .ethnic_codes
+                .or(is_own.then_some(EthnicCodes::Qcvn)),
             month_first: suggests_month_first(&table),
             context: is_list.then(|| Context::new(&layout, &table)),
             table,
@@ -368,8 +375,8 @@ impl<R: BufRead> Reader<R> {
         if layout.takes_province_from_pin {
             notes.push(reasons::NOTE_PROVINCE);
         }
-        if self.context.is_some() && layout.position(Column::Ethnicity).is_some() {
-            notes.push(self.settings.ethnic_codes.reason());
+        if layout.position(Column::Ethnicity).is_some() {
+            notes.extend(self.settings.ethnic_codes.map(EthnicCodes::reason));
         }
         let has = |column| layout.position(column).is_some();
         if has(Column::HouseholdRelation)
@@ -402,6 +409,21 @@ impl<R: BufRead> Reader<R> {
                 self.read()?;
             }
         }
+        Ok(())
+    }
+
+    /// Whether this is an office's list, which [`Self::check_footers`] can refuse.
+    #[must_use]
+    pub fn is_list(&self) -> bool {
+        self.context.is_some()
+    }
+
+    /// Reads to the end, to find a footer that refuses the rows above it before any is sent.
+    ///
+    /// # Errors
+    /// Whatever the input reports; `InvalidData` with a [`FaultReason`] for such a footer.
+    pub fn check_footers(mut self) -> io::Result<()> {
+        while self.advance()? {}
         Ok(())
     }
 
@@ -449,7 +471,7 @@ impl<R: BufRead> Reader<R> {
         }
         let (table, layout) = (&self.table, &self.layout);
         let alone = layout.form(table, (None, &mut String::new()), &mut Tally::default());
-        match (
+        let mut cells = match (
             whole.zip(self.context.as_ref()),
             alone,
             layout.cells(table, false),
@@ -464,10 +486,18 @@ impl<R: BufRead> Reader<R> {
                 if heading.is_some() || table.commented_column().is_some() {
                     copy.mark_remark();
                 }
-                Ok(copy.complete(&own, &whole, &context.hamlet))
+                copy.complete(&own, &whole, &context.hamlet)
             }
-            _ => self.cells_at(line),
+            _ => self.cells_at(line)?,
+        };
+        // A workbook names no numbering. One in a legacy font needs the same flags anyway.
+        if let Some(numbering) = self.ethnic_codes.filter(|_| self.layout.font.is_none())
+            && let Some(at) = self.layout.position(Column::Ethnicity)
+            && let Some(name) = numbering.name(&cells[at])
+        {
+            cells[at] = name.to_owned();
         }
+        Ok(cells)
     }
 
     /// The next form as it is written, without the command that it asks for; none at the end.
@@ -508,7 +538,7 @@ impl<R: BufRead> Reader<R> {
                 {
                     total.change_hamlet(&mut context.heading);
                 }
-                self.notes.extend(footer::skip(&mut self.table)?);
+                self.notes.push(footer::skip(&mut self.table)?);
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);
@@ -543,7 +573,7 @@ impl<R: BufRead> Reader<R> {
     }
 
     fn read_counting(&mut self, tally: &mut Tally) -> io::Result<Reading> {
-        let (mut form, faults) = if let Some(mut context) = self.context.take() {
+        let (mut form, mut faults) = if let Some(mut context) = self.context.take() {
             let reading = self.list_form(&mut context, tally);
             self.context = Some(context);
             reading?
@@ -559,7 +589,7 @@ impl<R: BufRead> Reader<R> {
             }
         };
         self.layout.add_defaults(&mut form);
-        self.settings.ethnic_codes.convert(&mut form);
+        faults.extend(EthnicCodes::convert(self.ethnic_codes, &mut form));
         Ok((form, faults))
     }
 
@@ -569,13 +599,19 @@ impl<R: BufRead> Reader<R> {
             let cause = reasons::OTHER_HEADER.with(&[&line]);
             return Ok((Form::new(), vec![RowFault::of_row(cause)]));
         }
-        if layout.is_corrections {
+        // An export holds stored values: none is a ditto mark, and no name has a title to remove.
+        let is_exported = layout.is_exported(table);
+        if layout.is_corrections || is_exported {
             context.above = None;
         }
         let (mut form, mut faults) = layout
             .form(table, (context.above.as_ref(), &mut context.hamlet), tally)
             .unwrap_or_else(|cause| (Form::new(), vec![RowFault::of_row(cause)]));
-        placeholder::clear(&mut form, tally, &mut faults);
+        if is_exported {
+            placeholder::clear_marks(&mut form, tally, &mut faults);
+        } else {
+            placeholder::clear(&mut form, tally, &mut faults);
+        }
         if table.is_hidden() && self.settings.include_hidden {
             tally.count(reasons::COUNT_INCLUDED);
         } else if table.is_hidden() {

@@ -4,10 +4,10 @@ use std::str::FromStr;
 
 use crate::reasons::typed as reasons;
 use banyan_domain::internal::FaultReason;
-use banyan_wire::text::ethnicity_of_1979;
+use banyan_wire::text::{ETHNICITIES, ethnicity_of_1979};
 
 use super::names::Target;
-use super::{Column, Form, Mapping};
+use super::{Column, Form, Mapping, RowFault};
 
 /// How a table is read as forms.
 #[derive(Debug, Clone, Default)]
@@ -17,8 +17,9 @@ pub struct Settings {
     pub map: Vec<Mapping>,
     /// Values for empty cells, and for columns that the table lacks.
     pub supplied: Vec<Supplied>,
-    /// The numbering of ethnic groups in the file.
-    pub ethnic_codes: EthnicCodes,
+    /// The numbering of ethnic groups in the file. Unless this or the file's format names one, a
+    /// code on which the numberings differ is refused.
+    pub ethnic_codes: Option<EthnicCodes>,
     /// Reads hidden and struck-out rows instead of refusing them.
     pub include_hidden: bool,
 }
@@ -51,11 +52,10 @@ impl std::fmt::Display for Supplied {
 }
 
 /// The two official numberings of ethnic groups, which differ in 37 codes.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EthnicCodes {
     /// That of QCVN 109, which the registry stores.
-    #[default]
     Qcvn,
     /// That of the 1979 list and of the 2019 census tables.
     List1979,
@@ -74,12 +74,6 @@ impl FromStr for EthnicCodes {
 }
 
 impl EthnicCodes {
-    /// A note that says which numbering this is.
-    #[must_use]
-    pub fn note(self) -> &'static str {
-        self.reason().template()
-    }
-
     pub(super) fn reason(self) -> FaultReason {
         match self {
             Self::Qcvn => reasons::NOTE_QCVN,
@@ -87,12 +81,35 @@ impl EthnicCodes {
         }
     }
 
-    pub(super) fn convert(self, form: &mut Form) {
-        if self == Self::List1979
-            && let Ok(number) = form.get(Column::Ethnicity).trim().parse()
-            && let Some(code) = ethnicity_of_1979(number)
-        {
-            form.set(Column::Ethnicity, code);
+    /// Converts a form's code from the file's numbering, or refuses one that needs a numbering.
+    pub(super) fn convert(numbering: Option<Self>, form: &mut Form) -> Option<RowFault> {
+        let readings = readings(form.get(Column::Ethnicity))?;
+        let Some(numbering) = numbering else {
+            return Some(RowFault::of(Column::Ethnicity, reasons::ETHNIC_CODE));
+        };
+        if numbering == Self::List1979 {
+            form.set(Column::Ethnicity, numbering.choose(readings));
+        }
+        None
+    }
+
+    /// The name of the group that a cell means, if its code depends on the numbering.
+    pub(super) fn name(self, cell: &str) -> Option<&'static str> {
+        let code = self.choose(readings(cell)?);
+        ETHNICITIES.entries().find(|it| it.0 == code).map(|it| it.1)
+    }
+
+    fn choose(self, (qcvn, of_1979): (String, String)) -> String {
+        match self {
+            Self::Qcvn => qcvn,
+            Self::List1979 => of_1979,
         }
     }
+}
+
+/// The stored codes that a cell means in QCVN 109 and in the 1979 list, if they differ.
+fn readings(cell: &str) -> Option<(String, String)> {
+    let number: usize = cell.trim().parse().ok()?;
+    let (qcvn, of_1979) = (format!("{number:02}"), ethnicity_of_1979(number)?);
+    (qcvn != of_1979).then_some((qcvn, of_1979))
 }

@@ -8,6 +8,7 @@ mod bounded;
 mod cards;
 mod commands;
 mod compatibility;
+mod csv;
 mod directory;
 mod error_pages;
 mod errors;

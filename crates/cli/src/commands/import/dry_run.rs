@@ -57,11 +57,6 @@ pub(super) async fn run(
     };
     let (seconds, progress) = (started.elapsed().as_secs_f64(), found.progress);
     let mut notes = reader.notes();
-    let numbering = import.ethnic_codes.unwrap_or_default().note().to_owned();
-    let has_ethnicity = reader.table().is_none() || reader.columns().any(|it| it.1 == "ethnicity");
-    if has_ethnicity && !notes.contains(&numbering) {
-        notes.push(numbering);
-    }
     notes.extend(unchecked);
     print_notes(global, &notes, &printed);
     let columns = reader.columns().map(|(name, read_as)| ColumnReading {

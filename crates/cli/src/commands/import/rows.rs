@@ -155,6 +155,10 @@ impl Iterator for Rows {
             }
             self.ahead.push_back(row);
         }
+        // A list's footer can refuse the rows above it, and a pipe has not been checked before.
+        if self.table().is_some() && self.ahead.back().is_some_and(Result::is_err) {
+            self.ahead.drain(..self.ahead.len() - 1);
+        }
         let mut row = self.ahead.pop_front()?;
         if let (Some(rivals), Ok(row)) = (&self.rivals, &mut row) {
             rivals.tell(row);

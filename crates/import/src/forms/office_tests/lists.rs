@@ -55,7 +55,7 @@ fn a_former_district_is_not_taken_for_todays_ward() {
             ("Xóm 3 xã Nam Giag, Nam Đàn, Nghệ An", doubt),
             ("Xóm 3, Hải Phươg, Hải Hậu, Ninh Bình", doubt),
             ("Xóm 3 xã Nam Giang, Nam Đàn, Nghệ An", "40/430/17956/Xóm 3"),
-            ("Xóm 3, Nam Đàn, Nghệ An", "40//17935/Xóm 3"),
+            ("Xóm 3, Nam Đàn, Nghệ An", doubt),
             ("Đông Sơn, xã Nam Đàn, Nghệ An", "40//17935/Đông Sơn"),
         ],
     );
