@@ -172,6 +172,7 @@ bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS)
 	@$(build_env)
 	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
 	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
+	rm -f target/bench/registry.json
 	"$(SHIPPED)/banyan" synth live --citizens $(if $(filter file,$(origin CITIZENS)),200000,$(CITIZENS)) --dir target/bench/registry --report target/bench/registry.json
 	"$(SHIPPED)/banyan-bench" campaign --report target/bench/registry.json
 
@@ -350,6 +351,7 @@ check-topologies: programs
 check-scale: build
 	@"$(BIN)/banyan-bench" scale --persons 200000 --window 2 --alone --out target/bench/check
 	"$(BIN)/banyan-bench" day --persons 20000 --window 2 --rate 20 --only rate,look-ups --out target/bench/check
+	rm -f target/proof/live.json
 	"$(BIN)/banyan" synth live --citizens 1000 --report target/proof/live.json
 
 verify: STEPS := lint test

@@ -41,6 +41,8 @@ pub(crate) struct State {
     pub(crate) classes: Classes,
     /// Length of the file of rejected rows up to here.
     pub(crate) rejects_bytes: u64,
+    #[serde(default)]
+    pub(crate) rejects_mark: crate::rejects::Mark,
 }
 
 /// The number of rows in each class, as the registry found them.
@@ -96,6 +98,7 @@ impl State {
             rejected: 0,
             classes: Classes::default(),
             rejects_bytes: 0,
+            rejects_mark: Default::default(),
         }
     }
 
@@ -133,6 +136,7 @@ impl State {
             rejected: self.rejected + progress.rejected,
             classes: self.classes.with(progress),
             rejects_bytes,
+            rejects_mark: self.rejects_mark.clone(),
         }
     }
 }

@@ -14,6 +14,7 @@ mod global;
 mod help;
 mod input;
 mod moment;
+mod new_file;
 mod next;
 mod output;
 mod progress;

@@ -1,56 +1,72 @@
 //! The file of rejected rows: which line, which form, which field, why.
 
 use std::fs::{File, OpenOptions};
-use std::io::{self, Seek, SeekFrom, Write};
+use std::io::{self, Read as _, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use banyan_import::forms::{Column, column_of};
 use banyan_import::pipeline::Reject;
+use serde::{Deserialize, Serialize};
 
+use crate::new_file::{create_numbered, numbered};
 use crate::output::printable;
 
 /// Columns of the file.
 const HEADER: [&str; 5] = ["line", "form_number", "field", "reason", "code"];
 
-/// Writes rejected rows; the file comes into being with the first of them.
+/// Writes rejected rows. The file is created with the first of them, and replaces no other.
 #[derive(Debug)]
 pub(crate) struct RejectsFile {
+    /// The name that was asked for, and once the file exists, the name that it has.
     path: PathBuf,
+    number: u32,
     file: Option<File>,
-    bytes: u64,
+    written: Box<blake3::Hasher>,
+}
+
+/// Lets a resumed import find its file, and see whether somebody has edited it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Mark {
+    number: u32,
+    hash: String,
 }
 
 impl RejectsFile {
-    /// A file for a new import: one that an earlier import left is removed, so that it cannot be taken for this one's.
+    /// A file for a new import. If the name is taken, it gets a [`numbered`] one.
     pub(crate) fn fresh(path: &Path) -> io::Result<Self> {
-        match std::fs::remove_file(path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
+        // Finds a folder that cannot be searched before any row is sent.
+        path.try_exists()?;
         Ok(Self {
             path: path.to_owned(),
+            number: 0,
             file: None,
-            bytes: 0,
+            written: Box::default(),
         })
     }
 
-    /// The file of an import that goes on: what was written after `bytes` belongs to rows that are sent again. One that somebody has moved
-    /// away, to work on it, is begun anew; one that was shortened goes on at its end.
-    pub(crate) fn resumed(path: &Path, bytes: u64) -> io::Result<Self> {
+    /// The file of a resumed import, without what follows `bytes`: those rows are sent again. If
+    /// somebody has moved or edited it, a new one is begun.
+    pub(crate) fn resumed(path: &Path, bytes: u64, mark: &Mark) -> io::Result<Self> {
         if bytes == 0 {
             return Self::fresh(path);
         }
-        let mut file = match OpenOptions::new().read(true).write(true).open(path) {
+        let own = numbered(path, mark.number);
+        let mut file = match OpenOptions::new().read(true).write(true).open(&own) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Self::fresh(path),
             opened => opened?,
         };
-        let bytes = bytes.min(file.metadata()?.len());
+        let mut written = Box::<blake3::Hasher>::default();
+        written.update_reader((&file).take(bytes))?;
+        if written.finalize().to_string() != mark.hash {
+            return Self::fresh(path);
+        }
         file.set_len(bytes)?;
         file.seek(SeekFrom::End(0))?;
         Ok(Self {
-            path: path.to_owned(),
+            path: own,
+            number: mark.number,
             file: Some(file),
-            bytes,
+            written,
         })
     }
 
@@ -77,16 +93,28 @@ impl RejectsFile {
         let text = text.into_inner().map_err(|error| error.into_error())?;
         let file = match &mut self.file {
             Some(file) => file,
-            None => self.file.insert(File::create(&self.path)?),
+            None => {
+                let (file, number) = create_numbered(&self.path)?;
+                (self.path, self.number) = (numbered(&self.path, number), number);
+                self.file.insert(file)
+            }
         };
         file.write_all(&text)?;
-        self.bytes += text.len() as u64;
+        self.written.update(&text);
         Ok(())
     }
 
     /// Bytes written so far.
     pub(crate) fn bytes(&self) -> u64 {
-        self.bytes
+        self.written.count()
+    }
+
+    /// What [`Self::resumed`] needs beside [`Self::bytes`].
+    pub(crate) fn mark(&self) -> Mark {
+        Mark {
+            number: self.number,
+            hash: self.written.finalize().to_string(),
+        }
     }
 
     /// Where the file is, if anything was rejected.
@@ -139,8 +167,9 @@ mod tests {
                 form: form.into(),
                 ..reject(2)
             };
-            RejectsFile::fresh(&path).unwrap().append(&[row]).unwrap();
-            let text = std::fs::read_to_string(&path).unwrap();
+            let mut file = RejectsFile::fresh(&path).unwrap();
+            file.append(&[row]).unwrap();
+            let text = std::fs::read_to_string(file.path().unwrap()).unwrap();
             assert!(text.contains(&format!("\n2,{written},")), "{text}");
         }
     }
@@ -152,10 +181,10 @@ mod tests {
         let mut file = RejectsFile::fresh(&path).unwrap();
         assert_eq!(file.path(), None);
         file.append(&[reject(2)]).unwrap();
-        let bytes = file.bytes();
+        let (bytes, mark) = (file.bytes(), file.mark());
         file.append(&[reject(3)]).unwrap();
         drop(file);
-        let mut file = RejectsFile::resumed(&path, bytes).unwrap();
+        let mut file = RejectsFile::resumed(&path, bytes, &mark).unwrap();
         file.append(&[reject(4)]).unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
         let expected = "line,form_number,field,reason,code\n\
@@ -165,18 +194,23 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_was_moved_away_or_shortened_holds_nobody_up() {
+    fn a_file_that_was_moved_or_edited_is_left_alone() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("f.rejected.csv");
-        let mut file = RejectsFile::resumed(&path, 500).unwrap();
+        let mut file = RejectsFile::resumed(&path, 500, &Mark::default()).unwrap();
         assert_eq!(file.bytes(), 0);
         file.append(&[reject(2)]).unwrap();
-        let (bytes, before) = (file.bytes(), std::fs::read_to_string(&path).unwrap());
-        let mut file = RejectsFile::resumed(&path, bytes + 500).unwrap();
-        assert_eq!(file.bytes(), bytes);
-        file.append(&[reject(3)]).unwrap();
-        let text = std::fs::read_to_string(&path).unwrap();
-        assert!(text.starts_with(&before) && !text.contains('\0'), "{text}");
+        let edited = std::fs::read_to_string(&path)
+            .unwrap()
+            .replace("DC01-1", "checked");
+        std::fs::write(&path, &edited).unwrap();
+        for line in [3, 4] {
+            file = RejectsFile::resumed(&path, file.bytes(), &file.mark()).unwrap();
+            file.append(&[reject(line)]).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), edited);
+        let second = std::fs::read_to_string(folder.path().join("f.rejected.2.csv")).unwrap();
+        assert_eq!(second.lines().count(), 3, "{second}");
     }
 
     #[test]

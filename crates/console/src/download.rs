@@ -71,14 +71,14 @@ pub(crate) fn unwritable(error: io::Error) -> ErrorDetail {
     )
 }
 
-/// Sends a table. `heads` are message keys, and the last `counts` columns hold numbers.
+/// Sends a table. `heads` are message keys, and the columns `counts` hold numbers.
 pub(crate) async fn table(
     page: &Page,
     name: &str,
     format: Format,
     heads: &[&str],
     rows: Vec<Vec<String>>,
-    counts: usize,
+    counts: std::ops::Range<usize>,
 ) -> Result<Response, ErrorDetail> {
     let heads = Vec::from_iter(heads.iter().map(|key| page.t(key).to_owned()));
     let format = if format == Format::Xml {
@@ -92,7 +92,7 @@ pub(crate) async fn table(
             _ => Sheet::csv(File::default(), &heads)?,
         };
         for row in rows {
-            sheet.add_counts(&row, heads.len() - counts)?;
+            sheet.add_counts(&row, counts.clone())?;
         }
         sheet.finish()
     };

@@ -15,7 +15,7 @@ mod xml;
 use banyan_wire::v1;
 pub use export::{Export, Format};
 pub use households::Households;
-pub use month::parse_month;
+pub use month::{ORIGIN_COLUMNS, origin, parse_month};
 pub use sheet::{Sheet, Target};
 
 /// Items for Banyan's own crates. They may change in any release.

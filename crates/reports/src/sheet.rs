@@ -1,6 +1,7 @@
 //! Rows of text, streamed to a CSV file or a workbook.
 
 use std::io::{self, BufWriter, Cursor, Seek, Write};
+use std::ops::Range;
 use std::path::Path;
 
 use banyan_wire::csv;
@@ -55,18 +56,20 @@ impl<W: Target> Sheet<W> {
         }
     }
 
-    /// Adds a row of texts followed by counts, which a workbook stores as numbers.
-    pub fn add_counts(&mut self, cells: &[String], texts: usize) -> io::Result<()> {
+    /// Adds a row with counts in these columns, which a workbook stores as numbers.
+    pub fn add_counts(&mut self, cells: &[String], counts: Range<usize>) -> io::Result<()> {
         let Self::Xlsx(book, _) = self else {
             return self.add(cells);
         };
-        book.add(&cells[..texts]).map_err(io::Error::other)?;
+        let mut texts = cells.to_vec();
+        texts[counts.clone()].fill(String::new());
+        book.add(&texts).map_err(io::Error::other)?;
         let sheet = book
             .workbook
             .worksheet_from_index(0)
             .map_err(io::Error::other)?;
         let whole = Format::new().set_num_format("0");
-        for (column, cell) in (0..).zip(cells).skip(texts) {
+        for (column, cell) in (0..).zip(cells).take(counts.end).skip(counts.start) {
             let count = cell.parse::<f64>().map_err(io::Error::other)?;
             sheet
                 .write_number_with_format(book.next_row - 1, column, count, &whole)

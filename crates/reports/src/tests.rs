@@ -59,3 +59,28 @@ fn a_workbook_holds_only_text() {
     assert!(sheet.contains("<t>001090000001</t>") && sheet.contains("<t>=1+1</t>"));
     assert!(!sheet.contains("<f>") && !sheet.contains("<v>"));
 }
+
+#[test]
+fn a_monthly_workbook_states_its_origin_after_its_counts() {
+    let as_of = v1::AsOf {
+        node: "nghe-an-1".into(),
+        staleness_ms: Some(90_001),
+        ..Default::default()
+    };
+    let origin = crate::origin((2026, 3), Some(&as_of), |it| it.to_string(), "unknown");
+    assert_eq!(origin, ["2026-03", "nghe-an-1", "unknown", "91"]);
+    let mut row = vec!["40".to_owned(), "7".to_owned()];
+    row.extend(origin);
+    let mut sheet = Sheet::xlsx(NamedTempFile::new().unwrap(), &[]).unwrap();
+    sheet.add_counts(&row, 1..2).unwrap();
+    let mut book = zip::ZipArchive::new(sheet.finish().unwrap().reopen().unwrap()).unwrap();
+    let sheet = std::io::read_to_string(book.by_name("xl/worksheets/sheet1.xml").unwrap()).unwrap();
+    for cell in [
+        "<t>40</t>",
+        "<v>7</v>",
+        "<t>2026-03</t>",
+        "<t>nghe-an-1</t>",
+    ] {
+        assert!(sheet.contains(cell), "{sheet}");
+    }
+}

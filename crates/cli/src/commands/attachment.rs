@@ -1,8 +1,7 @@
 //! `banyan attachment`: scans of the documents that support an event.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use banyan_domain::attachments::BYTES_MAX;
@@ -19,6 +18,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::input::{Faults, whose};
+use crate::new_file::NewFile;
 use crate::output::{table, text_of};
 use crate::session::{Session, Usual};
 use crate::{as_of, moment};
@@ -228,19 +228,14 @@ async fn get(global: &Global, get: Get) -> Result<Exit, Failure> {
         id: get.id,
         purpose: get.purpose.unwrap_or_default(),
     };
+    let file = NewFile::create(&get.out)?;
     let session = Session::open(global, Usual::Nobody)?;
     let found = session
         .client
         .get_attachment(session.node.as_deref(), request)
         .await?
         .answer;
-    let file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(&get.out);
-    file.and_then(|mut it| it.write_all(&found.content))
-        .map_err(|error| Failure::usage(format!("cannot write the --out file: {error}")))?;
+    file.publish(&found.content)?;
     let scan = found.attachment.unwrap_or_default();
     global.output().answer(&Attachment::of(&scan), || {
         format!("Wrote {} bytes ({}).", scan.size_bytes, scan.media_type)

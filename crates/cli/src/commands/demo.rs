@@ -42,7 +42,7 @@ pub(crate) struct Demo {
     /// Directory for keys, data and logs; files from an earlier demo are deleted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/demo")]
     dir: PathBuf,
-    /// Path of the JSON report [default: report.json in the directory]
+    /// New file for the JSON report [default: report.json in the directory]
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Path to the server binary [default: banyand next to this binary]
@@ -99,6 +99,10 @@ pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failur
             )
         });
         return Ok(Exit::Done);
+    }
+    // The demo owns its directory, and empties it.
+    if !options.report.starts_with(&options.directory) {
+        crate::new_file::require_absent(&options.report)?;
     }
     let mut narrator = Narrator::new(global.json);
     let (finished, extras) = Box::pin(demo::run_with_extras(&options, &mut narrator))

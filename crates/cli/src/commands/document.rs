@@ -3,8 +3,7 @@
 pub(super) mod bars;
 pub(super) mod verify;
 
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use banyan_document::KINDS;
 use banyan_document::words::Language::English;
@@ -18,6 +17,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::input;
+use crate::new_file::NewFile;
 use crate::output::{card_table, put, text_of};
 use crate::session::{Session, Usual};
 
@@ -44,7 +44,7 @@ pub(crate) struct Issue {
     kind: String,
     /// The person's PIN or record number, or - to read it from standard input
     pin: String,
-    /// Write the PDF to this file, replacing it if it exists
+    /// Write the PDF to this new file
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     /// Purpose of the read, stored in the access record
@@ -90,7 +90,7 @@ async fn issue(
         purpose,
     };
     // Created first, so that a wrong path leaves no issued document in the citizen's log.
-    let file = PdfFile::create(&out)?;
+    let file = NewFile::create(&out)?;
     let Session { client, node, .. } = Session::open(global, Usual::Nobody)?;
     let issued = client
         .issue_document(node.as_deref(), request)
@@ -125,37 +125,4 @@ fn describe(document: &v1::IssuedDocument) -> String {
         table.add_row([label, &value]);
     }
     format!("{}\n{}", English.label(&document.kind), text_of(&table))
-}
-
-/// An output file that is known to be writable, and appears only when it is complete.
-pub(super) struct PdfFile {
-    file: tempfile::NamedTempFile,
-    path: PathBuf,
-}
-
-impl PdfFile {
-    pub(super) fn create(path: &Path) -> Result<Self, Failure> {
-        if path.exists() && !path.is_file() {
-            let name = path.display();
-            return Err(Failure::usage(format!("{name} is not a regular file")));
-        }
-        let folder = path.parent().unwrap_or(Path::new(""));
-        Ok(Self {
-            file: tempfile::NamedTempFile::new_in(folder).map_err(|it| unwritable(path, &it))?,
-            path: path.to_owned(),
-        })
-    }
-
-    /// Returns the file's name.
-    pub(super) fn publish(self, pdf: &[u8]) -> Result<String, Failure> {
-        let Self { mut file, path } = self;
-        file.write_all(pdf)
-            .and_then(|()| banyan_io::durable::publish(file, &path))
-            .map_err(|it| unwritable(&path, &it))?;
-        Ok(path.display().to_string())
-    }
-}
-
-fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::usage(format!("cannot write {}: {error}", path.display()))
 }

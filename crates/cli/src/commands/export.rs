@@ -16,6 +16,7 @@ use crate::as_of;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::require_absent;
 use crate::session::{Session, Usual};
 
 #[derive(Debug, Args)]
@@ -61,11 +62,10 @@ pub(super) struct Shape<'a> {
 
 pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure> {
     let name = export.file.display().to_string();
-    if name == "-" || export.file.exists() {
-        return Err(Failure::usage(format!(
-            "{name}: give the name of a file that does not exist yet"
-        )));
+    if name == "-" {
+        return Err(Failure::usage("an export needs the name of a new file"));
     }
+    require_absent(&export.file)?;
     let format = export.format.unwrap_or_else(|| Format::of(&export.file));
     if format != Format::Xml && export.unit.as_deref().is_none_or(str::is_empty) {
         return Err(Failure::usage("a resident list needs --unit CODE")

@@ -58,7 +58,7 @@ pub(crate) struct Import {
     /// File format [default: inferred from the file name, otherwise csv]
     #[arg(long, value_enum)]
     format: Option<FormatArgument>,
-    /// File for rejected rows [default: FILE.rejected.csv]
+    /// New file for rejected rows [default: FILE.rejected.csv, numbered if that exists]
     #[arg(long, value_name = "FILE")]
     rejected: Option<PathBuf>,
     /// Progress file for resuming an import [default: FILE.progress.json]
@@ -521,6 +521,22 @@ fn report(
         notes.push(text);
         None
     });
+    let derived = ledger.rejects.path().filter(|_| import.rejected.is_none());
+    for (written, ending) in [
+        (derived, "rejected.csv"),
+        (corrections.as_deref(), "corrections.xlsx"),
+    ] {
+        let usual = ledger::beside(&import.file, ending);
+        if let Some(written) = written.filter(|it| *it != usual.as_path()) {
+            let text = format!(
+                "{} is kept; this run wrote {}",
+                usual.display(),
+                written.display()
+            );
+            print_notes(global, std::slice::from_ref(&text), &[]);
+            notes.push(text);
+        }
+    }
     let state = &ledger.state;
     let shape = Shape {
         dry_run: false,

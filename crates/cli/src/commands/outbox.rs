@@ -14,11 +14,11 @@ use clap::{Args, Subcommand, ValueEnum};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::document::PdfFile;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::moment;
+use crate::new_file::NewFile;
 use crate::record::outbox as text;
 use crate::session::{Session, Usual};
 use crate::units::Named;
@@ -42,7 +42,7 @@ pub(crate) enum Command {
     Slip {
         #[command(flatten)]
         which: Which,
-        /// Write the PDF to this file, replacing it if it exists
+        /// Write the PDF to this new file
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
@@ -234,7 +234,7 @@ async fn slip(
     tracking: &str,
     out: &Path,
 ) -> Result<(), Failure> {
-    let file = PdfFile::create(out)?;
+    let file = NewFile::create(out)?;
     let slip = fetch(session, tracking, true).await?;
     let name = file.publish(&slip.slip_pdf)?;
     let shape = Printed {

@@ -4,7 +4,7 @@ pub(super) mod live;
 
 use std::fs::File;
 use std::io::{self, BufWriter};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use banyan_import::forms::Format;
 use banyan_synth::{Population, PopulationSpec, Summary};
@@ -15,6 +15,7 @@ use serde::Serialize;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::require_absent;
 use crate::output::note;
 
 /// How forms are written and read.
@@ -119,9 +120,13 @@ fn write(global: &Global, synth: &Forms) -> Result<Exit, Failure> {
             format,
         )
     } else {
-        create(&synth.out, synth.force)?;
-        File::create(&synth.out)
-            .and_then(|file| population.write(BufWriter::with_capacity(1 << 16, file), format))
+        let file = if synth.force {
+            File::create(&synth.out)
+        } else {
+            require_absent(&synth.out).map_err(|it| it.with_advice("--force overwrites it."))?;
+            File::create_new(&synth.out)
+        };
+        file.and_then(|file| population.write(BufWriter::with_capacity(1 << 16, file), format))
     };
     let summary = match written {
         Ok(summary) => summary,
@@ -138,16 +143,6 @@ fn write(global: &Global, synth: &Forms) -> Result<Exit, Failure> {
     };
     report(global, synth, &summary, to_stdout && !synth.dry_run);
     Ok(Exit::Done)
-}
-
-fn create(path: &Path, force: bool) -> Result<(), Failure> {
-    if path.exists() && !force {
-        return Err(Failure::usage(format!(
-            "{} exists; --force overwrites it",
-            path.display()
-        )));
-    }
-    Ok(())
 }
 
 fn report(global: &Global, synth: &Forms, summary: &Summary, rows_on_stdout: bool) {

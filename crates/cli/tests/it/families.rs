@@ -119,6 +119,12 @@ fn rules_know_the_family(desk: &Desk) {
     has(due.ends_with(0).out, "head_missing");
     let month = read(desk, "stats 16681 --month 2025-01");
     has(&month, "\"deaths\"");
+    let report = "stats 16681 --month 2025-01 --out month.csv";
+    centre(desk, report).ends_with(0);
+    centre(desk, report).ends_with(2);
+    let written = std::fs::read_to_string(desk.folder.join("month.csv")).unwrap();
+    has(&written, ",month,node,last_entry_at,staleness_seconds\n");
+    has(&written, ",2025-01,");
 
     let birth = "birth register --name 'Tạ Văn Nhâm' --birth-date 2026-10-01 --sex male \
         --birth-registration-place 16681 --native-place 16681 --ethnicity 01 --mother 'Lý Thị Canh' \

@@ -73,12 +73,20 @@ async fn forms_are_entered(desk: &Desk) -> Citizen {
     assert_eq!(corrections["rejected"], 1, "{corrections}");
 
     // All is settled, so that the same command begins anew: everybody is known, and nobody is entered twice.
+    let edited = desk.folder.join("forms.csv.corrections.xlsx");
+    std::fs::write(&edited, "edited").unwrap();
+    for flags in ["--rejected", "--restart --progress"] {
+        desk.types(&format!("{import} {flags} forms.csv.corrections.xlsx"))
+            .ends_with(2);
+    }
     let elsewhere = format!("{import} --node recovery-1 --timeout 50");
     let again = desk.types(&elsewhere).ends_with(8).answer("import");
     assert_eq!(again["resumed_from_row"], 0, "{again}");
     assert_eq!(again["replayed"], CITIZENS - 1, "{again}");
     assert_eq!(desk.persons(), CITIZENS - 1);
-    forms.expect_rejected(&desk.folder.join("forms.csv.rejected.csv"));
+    forms.expect_rejected(&desk.folder.join("forms.csv.rejected.2.csv"));
+    assert_eq!(again["corrections_file"], "forms.csv.corrections.2.xlsx");
+    assert_eq!(std::fs::read_to_string(&edited).unwrap(), "edited");
     forms.citizen
 }
 

@@ -135,6 +135,7 @@ fn a_birth_gets_a_slip(desk: &Desk) -> String {
         .unwrap();
     let copy = format!("outbox slip {tracking} --out copy.pdf --json");
     office(desk, &copy, 0).answer("outbox slip");
+    office(desk, &copy, 2);
     let entered = &show(desk, tracking)["entered"]["birth"];
     assert_eq!(entered["birth_registration_place"]["province"], "40");
     office(desk, "outbox show Q-7K3M-9XWD-2HRT-B5NC", 4);

@@ -180,7 +180,7 @@ async fn export(page: &Page, input: &Input, format: Format) -> Result<Output, Er
         note.resize(heads.len(), String::new());
         rows.push(note);
     }
-    download::table(page, &name, format, &heads, rows, 0)
+    download::table(page, &name, format, &heads, rows, 0..0)
         .await
         .map(Output::File)
 }

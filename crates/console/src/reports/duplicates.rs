@@ -117,7 +117,7 @@ async fn search(page: &Page, input: &Input) -> Result<Output, ErrorDetail> {
             if is_partial { "partial-" } else { "" },
             input.get("unit")
         );
-        return download::table(page, &name, format, &HEADS, rows, 0)
+        return download::table(page, &name, format, &HEADS, rows, 0..0)
             .await
             .map(Output::File);
     }

@@ -19,6 +19,12 @@ const MONTHLY: [&str; 8] = [
     "report.moved_out",
     "report.closing",
 ];
+const ORIGIN: [&str; 4] = [
+    "report.origin_month",
+    "report.origin_node",
+    "report.origin_entry",
+    "report.origin_staleness",
+];
 const QUALITY: [&str; 6] = [
     "report.code",
     "map.unit",
@@ -89,7 +95,14 @@ async fn month(page: &Page, input: &Input) -> Result<Output, ErrorDetail> {
     );
     if let Some(format) = download::format(input) {
         let name = format!("monthly-{year}-{month:02}-{unit}");
-        return download::table(page, &name, format, &MONTHLY, cells(lines), 6)
+        let (as_of, unknown) = (report.as_of.as_ref(), page.t("report.unknown"));
+        let origin = banyan_reports::origin((year, month), as_of, ui::exact_time, unknown);
+        let mut rows = cells(lines);
+        for row in &mut rows {
+            row.extend_from_slice(&origin);
+        }
+        let heads = [&MONTHLY[..], &ORIGIN[..]].concat();
+        return download::table(page, &name, format, &heads, rows, 2..MONTHLY.len())
             .await
             .map(Output::File);
     }
@@ -109,9 +122,15 @@ pub(super) async fn quality(page: Page, mut input: Input) -> Reply {
     let counts = frame::counts(&page, unit).await?;
     if let Some(format) = download::format(&input) {
         let rows = cells(quality_lines(&page, &counts));
-        return Ok(
-            download::table(&page, &format!("quality-{unit}"), format, &QUALITY, rows, 4).await?,
-        );
+        return Ok(download::table(
+            &page,
+            &format!("quality-{unit}"),
+            format,
+            &QUALITY,
+            rows,
+            2..6,
+        )
+        .await?);
     }
     let total = counts.first().cloned().unwrap_or_default();
     let kinds = [

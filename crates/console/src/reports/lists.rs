@@ -308,7 +308,7 @@ impl List {
                 .into_iter()
                 .map(|it| it.cells)
                 .collect();
-            return download::table(page, name, format, &columns::heads(self.3), rows, 0)
+            return download::table(page, name, format, &columns::heads(self.3), rows, 0..0)
                 .await
                 .map(Output::File);
         }

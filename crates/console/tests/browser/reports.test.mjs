@@ -87,7 +87,8 @@ test("offices list, print and download, and an auditor sees it", async (t) => {
     await follow(province, "Reports");
     const { total } = await cluster.read("stats", "01", "--month", day(0).slice(0, 7));
     const counts = ["opening", "births", "deaths", "moved_in", "moved_out", "closing"];
-    assert.ok((await download(province)).endsWith(`${counts.map((it) => total[it])}\n`));
+    const lastRow = `${counts.map((it) => total[it])},${day(0).slice(0, 7)},[^\\n]+\\n$`;
+    assert.match(await download(province), RegExp(lastRow));
     await inspectBoth(province, "monthly");
     await fill(province, { month: "13/2025" });
     await follow(province, "Show");

@@ -83,9 +83,7 @@ pub(super) async fn run(global: &Global, arguments: &Report) -> Result<Exit, Fai
         .out
         .clone()
         .unwrap_or(format!("banyan-report-{time}.zip").into());
-    if path.exists() {
-        return Err(Failure::usage(format!("{} exists already", path.display())));
-    }
+    crate::new_file::require_absent(&path)?;
     let collected = in_parallel(&nodes, async |node| {
         let on_host = from_host(&layout, node, arguments.lines, global.deadline());
         let (mut parts, metrics) = tokio::join!(on_host, metrics(&client, node, global.deadline()));

@@ -1,7 +1,6 @@
 //! `drill all`: every scenario in turn, and what each came to in one file.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -18,6 +17,7 @@ use crate::commands::cluster::cluster_failure;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::{require_absent, write_report};
 use crate::output::{note, table, text_of};
 
 /// Seconds until the rule for slow disks has fired: it looks back at 45 s.
@@ -34,7 +34,7 @@ pub(crate) struct All {
     /// Prometheus binary to run during the drills, to check that each expected alert fires
     #[arg(long, value_name = "FILE")]
     prometheus: Option<PathBuf>,
-    /// Path of the summary [default: drills/summary.json in the cluster directory]
+    /// New file for the summary [default: drills/summary.json in the cluster directory]
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
     /// Only list the scenarios, like `drill list`
@@ -55,6 +55,9 @@ pub(crate) struct Shape {
 pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Failure> {
     if arguments.dry_run {
         return Ok(super::list(global, None));
+    }
+    if let Some(path) = &arguments.summary {
+        require_absent(path)?;
     }
     let mut cluster = attach(&arguments.load.dir)?;
     let custody = run::custody(&cluster)?;
@@ -121,15 +124,12 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
     }
     drop(custody);
 
-    let path = match &arguments.summary {
-        Some(path) => path.clone(),
-        None => cluster.layout().drills().join("summary.json"),
-    };
-    let text = serde_json::to_string_pretty(&lines).unwrap_or_default();
-    let parent = path.parent().map_or(Ok(()), fs::create_dir_all);
-    parent
-        .and_then(|()| fs::write(&path, text + "\n"))
-        .map_err(|error| Failure::because(Exit::Fault, &error))?;
+    let own = cluster.layout().drills().join("summary.json");
+    if arguments.summary.is_none() {
+        banyan_io::durable::remove(&own).map_err(|error| Failure::because(Exit::Fault, &error))?;
+    }
+    let path = arguments.summary.clone().unwrap_or(own);
+    write_report(&path, &lines)?;
     let all_held = lines.iter().all(Line::held);
     let shape = Shape {
         drills: lines,

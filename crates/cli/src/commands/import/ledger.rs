@@ -12,6 +12,7 @@ use crate::checkpoint::{Checkpoint, CheckpointError, State};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::require_absent;
 use crate::progress::ImportBar;
 use crate::rejects::RejectsFile;
 
@@ -45,6 +46,13 @@ impl Ledger {
         });
         let length = source.file.as_ref().map(|(bytes, _)| *bytes);
         let mark = source.mark().to_owned();
+        // Not even --restart replaces a named file that holds something else.
+        if let (Some(path), Some(checkpoint)) = (&import.progress, &checkpoint)
+            && let Err(CheckpointError::Malformed { .. } | CheckpointError::Read { .. }) =
+                checkpoint.load(&mark, registry)
+        {
+            require_absent(path)?;
+        }
         let start = match &checkpoint {
             Some(checkpoint) if !import.restart => earlier(import, checkpoint, &mark, registry)?
             .map(|state| state.with_good_keys(new_key().made()))
@@ -60,12 +68,16 @@ impl Ledger {
             .rejected
             .clone()
             .unwrap_or_else(|| beside(&import.file, "rejected.csv"));
-        let rejects = RejectsFile::resumed(&path, start.rejects_bytes).map_err(|error| {
-            Failure::new(
-                Exit::Fault,
-                format!("cannot use {}: {error}", path.display()),
-            )
-        })?;
+        let rejects = RejectsFile::resumed(&path, start.rejects_bytes, &start.rejects_mark)
+            .map_err(|error| {
+                Failure::new(
+                    Exit::Fault,
+                    format!("cannot use {}: {error}", path.display()),
+                )
+            })?;
+        if import.rejected.is_some() && rejects.path().is_none() {
+            require_absent(&path)?;
+        }
         Ok(Self {
             id: import_id(source.mark().as_bytes(), start.keys_made()),
             state: start.clone(),
@@ -78,8 +90,11 @@ impl Ledger {
     }
 
     pub(super) fn observe(&mut self, progress: &Progress, rejects: &[Reject]) -> io::Result<()> {
+        // A resumed import knows a new file as its own only from the saved progress.
+        let creates_file = self.rejects.path().is_none() && !rejects.is_empty();
         self.rejects.append(rejects)?;
         self.state = self.start.advanced(progress, self.rejects.bytes());
+        self.state.rejects_mark = self.rejects.mark();
         self.bar.update(
             if self.by_bytes {
                 progress.end_offset
@@ -92,7 +107,7 @@ impl Ledger {
                 ..*progress
             },
         );
-        self.save(false)
+        self.save(creates_file)
     }
 
     pub(super) fn save(&mut self, now: bool) -> io::Result<()> {

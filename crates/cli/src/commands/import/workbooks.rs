@@ -1,7 +1,6 @@
 //! The workbooks that `banyan import` writes: a blank template, and refused rows to correct.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -16,6 +15,7 @@ use super::{Import, Listed, open};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::{NewFile, create_numbered, numbered};
 
 /// Bounds the workbook, which is built in memory.
 const CORRECTION_ROWS_MAX: usize = 10_000;
@@ -33,14 +33,12 @@ pub(super) fn write_template(global: &Global, path: &Path) -> Result<Exit, Failu
     {
         return Err(Failure::usage("the template's name must end in .xlsx"));
     }
-    let file = path.display().to_string();
     let header: Vec<String> = COLUMNS
         .iter()
         .map(|column| column.name().to_owned())
         .collect();
-    write_workbook(&header, &[])
-        .and_then(|bytes| File::create_new(path)?.write_all(&bytes))
-        .map_err(|error| Failure::usage(format!("cannot create {file}: {error}")))?;
+    let workbook = write_workbook(&header, &[]).map_err(|it| Failure::because(Exit::Fault, &it))?;
+    let file = NewFile::create(path)?.publish(&workbook)?;
     global
         .output()
         .answer(&Template { file: &file }, || format!("wrote {file}"));
@@ -90,6 +88,8 @@ pub(super) fn write_corrections(import: &Import, rejects: &Path) -> anyhow::Resu
     }
     header.push("refusal".to_owned());
     let path = beside(&import.file, "corrections.xlsx");
-    std::fs::write(&path, write_workbook(&header, &rows)?)?;
-    Ok(path)
+    let workbook = write_workbook(&header, &rows)?;
+    let (mut file, number) = create_numbered(&path)?;
+    file.write_all(&workbook)?;
+    Ok(numbered(&path, number))
 }

@@ -9,12 +9,12 @@ use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::commands::document::PdfFile;
 use crate::commands::write::{self, Write, uuid_of};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::input::Faults;
+use crate::new_file::NewFile;
 use crate::output::note;
 use crate::session::{Session, Usual};
 use crate::{record, units};
@@ -25,7 +25,7 @@ pub(crate) struct Queue {
     /// --node) and exit with 10
     #[arg(long)]
     queue: bool,
-    /// If the command is queued, write the citizen's signed slip to this PDF file
+    /// If the command is queued, write the citizen's signed slip to this new PDF file
     #[arg(
         long,
         value_name = "FILE",
@@ -71,7 +71,7 @@ impl Queue {
         write: &Write,
         mut command: v1::Command,
     ) -> Result<Exit, Failure> {
-        let slip = self.slip.as_deref().map(PdfFile::create).transpose()?;
+        let slip = self.slip.as_deref().map(NewFile::create).transpose()?;
         let session = super::open(global, Usual::Nobody)?;
         units::complete(&session, write.day(), &mut command).await?;
         let key = write.key.unwrap_or_else(new_key);
@@ -139,7 +139,7 @@ async fn report(
     session: &Session,
     item: &v1::OutboxItem,
     key: String,
-    slip: Option<PdfFile>,
+    slip: Option<NewFile>,
 ) -> Result<Exit, Failure> {
     let v1::OutboxItem { tracking, node, .. } = item;
     let state = record::outbox::state(item);

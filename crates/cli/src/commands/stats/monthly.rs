@@ -1,21 +1,21 @@
 //! `banyan stats --month`: a month's changes to the population of a unit and its subunits.
 
-use std::io;
+use std::io::{self, Cursor};
 use std::path::Path;
 
-use banyan_reports::Sheet;
+use banyan_reports::{ORIGIN_COLUMNS, Sheet};
 use banyan_wire::json::statistics::MonthlyReport;
 use banyan_wire::{csv, v1};
 use comfy_table::CellAlignment;
-use tempfile::NamedTempFile;
 
 use super::Stats;
-use crate::as_of;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::output::{put, table, text_of};
+use crate::new_file::NewFile;
+use crate::output::{note, put, table, text_of};
 use crate::session::{Session, Usual};
+use crate::{as_of, moment};
 
 /// The unit's code and name come before the counts.
 const TEXT_COLUMNS: usize = 2;
@@ -32,6 +32,7 @@ pub(super) async fn run(
     {
         return Err(Failure::usage("--out must end in .xlsx or .csv"));
     }
+    let file = command.out.as_deref().map(NewFile::create).transpose()?;
     let request = v1::GetMonthlyReportRequest {
         unit: command.unit.unwrap_or_default(),
         year,
@@ -46,16 +47,15 @@ pub(super) async fn run(
         .answer;
     let report = MonthlyReport::of(&response);
     let rows = report.rows();
-    if let Some(path) = &command.out {
-        write(path, &rows).map_err(|error| {
-            Failure::new(
-                Exit::Fault,
-                format!("cannot write {}: {error}", path.display()),
-            )
-        })?;
+    if let Some((file, path)) = file.zip(command.out.as_deref()) {
+        let as_of = response.as_of.as_ref();
+        let origin = banyan_reports::origin((year, month), as_of, moment::local, "unknown");
+        let content = encode(path, &rows, &origin);
+        file.publish(&content.map_err(|error| Failure::because(Exit::Fault, &error))?)?;
     }
     if command.csv {
         put(&String::from_iter(rows.iter().map(|row| csv::line(row))));
+        note(&as_of::sentence(response.as_of.as_ref()));
         return Ok(Exit::Done);
     }
     global.output().answer(&report, || {
@@ -73,17 +73,18 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
-fn write(path: &Path, rows: &[Vec<String>]) -> io::Result<()> {
-    let file =
-        NamedTempFile::with_prefix_in("partial-report-", path.parent().unwrap_or(Path::new(".")))?;
+fn encode(path: &Path, rows: &[Vec<String>], origin: &[String]) -> io::Result<Vec<u8>> {
+    let mut header = rows[0].clone();
+    header.extend(ORIGIN_COLUMNS.map(str::to_owned));
+    let file = Cursor::new(Vec::<u8>::new());
     let mut sheet = match has_extension(path, "xlsx") {
-        true => Sheet::xlsx(file, &rows[0])?,
-        false => Sheet::csv(file, &rows[0])?,
+        true => Sheet::xlsx(file, &header)?,
+        false => Sheet::csv(file, &header)?,
     };
     for row in &rows[1..] {
-        sheet.add_counts(row, TEXT_COLUMNS)?;
+        sheet.add_counts(&[row.as_slice(), origin].concat(), TEXT_COLUMNS..row.len())?;
     }
-    banyan_io::durable::publish_new(sheet.finish()?, path)
+    Ok(sheet.finish()?.into_inner())
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {

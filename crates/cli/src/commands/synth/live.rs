@@ -15,6 +15,7 @@ use super::super::demo::demo_failure;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::{require_absent, write_report};
 use crate::progress::Narrator;
 
 /// Time for the nodes to stop.
@@ -37,7 +38,7 @@ pub(crate) struct Live {
     /// Directory for keys, data and logs; files from an earlier simulation or demo are deleted
     #[arg(long, value_name = "DIRECTORY", default_value = "target/live")]
     dir: PathBuf,
-    /// Path of the JSON report [default: report.json in the directory]
+    /// New file for the JSON report [default: report.json in the directory]
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Path to the server binary [default: banyand next to this binary]
@@ -72,6 +73,12 @@ pub(crate) async fn run(global: &Global, arguments: &Live) -> Result<Exit, Failu
         });
         return Ok(Exit::Done);
     }
+    let path = arguments.report.clone();
+    let path = path.unwrap_or_else(|| arguments.dir.join("report.json"));
+    // The simulation owns its directory, and empties it.
+    if !path.starts_with(&arguments.dir) {
+        require_absent(&path)?;
+    }
     let mut narrator = Narrator::new(global.json);
     let today = days_ago(1).map_err(demo_failure)?;
     clear(&arguments.dir).await.map_err(demo_failure)?;
@@ -93,9 +100,7 @@ pub(crate) async fn run(global: &Global, arguments: &Live) -> Result<Exit, Failu
         .map_err(live_failure)?;
     let stopped = cluster.stop(STOPPED_WITHIN).await;
     stopped.map_err(|error| cluster_failure(&error))?;
-    let path = arguments.report.clone();
-    let path = path.unwrap_or_else(|| arguments.dir.join("report.json"));
-    banyan_drill::demo::write_report(&path, &report).map_err(demo_failure)?;
+    write_report(&path, &report)?;
     global.output().answer(&report, || words(&report));
     Ok(if report.holds() {
         Exit::Done
