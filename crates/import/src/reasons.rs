@@ -101,6 +101,8 @@ banyan_domain::reason_table! {
     ADDRESS_REMARK = "says that the person has died or left: act on that, and write only the address";
     DEPARTED_HEADING = "the heading on line {}, or its sheet's name, says that these persons have \
         died or left: remove the rows, or give each death by its date";
+    FOOTER_REMARK = "line {} of the footer says that somebody has died or left: remove those \
+        rows or give each death in death_date, and then delete that line";
     NAME_REMARK = "ends with a remark such as “đã chết”: remove it, and give a death by its \
         date";
     DITTO = "is a ditto mark that cannot be resolved: write the value";
@@ -131,8 +133,8 @@ banyan_domain::reason_table! {
     NOTE_HEADER = "the header is on line {}; the lines above it are skipped";
     NOTE_HEADERS = "lines {} to {} are read as one header";
     NOTE_FOOTER = "rows of the footer from line {} on, skipped: {}";
-    NOTE_FOOTER_REMARK = "line {} of the footer says that somebody has died or left: remove \
-        those rows or give each death in death_date, and then delete that line";
+    NOTE_FOOTER_REMARK = "line {} of the footer says that somebody has died or left, and changes \
+        no row";
     NOTE_QCVN = "ethnic codes are read as in QCVN 109, where 04 is Mường";
     NOTE_1979 = "ethnic codes are read as in the 1979 list, where 04 is Hoa, and stored as in \
         QCVN 109";

@@ -42,21 +42,41 @@ pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io
     Ok(false)
 }
 
-/// Skips the footer that the record opens, and returns the note about it. A footer that tells of
-/// a death or a departure refuses the file, because it does not say which row is meant.
-pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
-    let (line, mut count) = (table.line(), 0);
+/// Skips the footer that the record opens, and returns the notes about it.
+pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<Vec<FaultReason>> {
+    let (note, departures) = read(table)?;
+    let remarks = departures
+        .iter()
+        .map(|line| reasons::NOTE_FOOTER_REMARK.with(&[line]));
+    Ok([note].into_iter().chain(remarks).collect())
+}
+
+/// [`skip`] for a list that registers persons. A footer that tells of a death or a departure
+/// refuses the file, because it does not say which row is meant.
+pub(super) fn skip_or_refuse<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
+    let (note, departures) = read(table)?;
+    match departures.first() {
+        Some(line) => Err(io::Error::new(
+            io::ErrorKind::InvalidData,
+            reasons::FOOTER_REMARK.with(&[line]),
+        )),
+        None => Ok(note),
+    }
+}
+
+/// Returns the note that counts the footer's rows, and the lines that tell of a departure.
+fn read<R: BufRead>(table: &mut Table<R>) -> io::Result<(FaultReason, Vec<u64>)> {
+    let (line, mut count, mut departures) = (table.line(), 0, Vec::new());
     loop {
         count += 1;
         if table
             .loose_cells()
             .any(super::placeholder::tells_of_departure)
         {
-            let reason = reasons::NOTE_FOOTER_REMARK.with(&[&table.line()]);
-            return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
+            departures.push(table.line());
         }
         if !table.advance()? {
-            return Ok(reasons::NOTE_FOOTER.with(&[&line, &count]));
+            return Ok((reasons::NOTE_FOOTER.with(&[&line, &count]), departures));
         }
     }
 }

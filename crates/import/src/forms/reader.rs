@@ -538,7 +538,7 @@ impl<R: BufRead> Reader<R> {
                 {
                     total.change_hamlet(&mut context.heading);
                 }
-                self.notes.push(footer::skip(&mut self.table)?);
+                self.notes.push(footer::skip_or_refuse(&mut self.table)?);
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);
