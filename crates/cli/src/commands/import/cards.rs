@@ -33,6 +33,7 @@ use crate::commands::write;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
+use crate::new_file::{create_numbered, numbered, require_absent};
 use crate::progress::ImportBar;
 use crate::rejects::{RejectsFile, field_name};
 use crate::session::{Session, Usual};
@@ -357,14 +358,10 @@ async fn send(
     rows: impl Iterator<Item = io::Result<Row>>,
     shape: &mut Shape,
 ) -> Result<(), Failure> {
-    let path = import
-        .rejected
-        .clone()
-        .unwrap_or_else(|| unused_beside(&import.file, "rejected", "csv"));
-    if path.symlink_metadata().is_ok() {
-        let message = format!("{} exists; give --rejected a new file", path.display());
-        return Err(Failure::usage(message));
-    }
+    let path = match &import.rejected {
+        Some(path) => require_absent(path).map(|()| path.clone())?,
+        None => beside(&import.file, "rejected.csv"),
+    };
     let mut file = RejectsFile::fresh(&path).map_err(|error| {
         Failure::new(
             Exit::Fault,
@@ -450,17 +447,8 @@ fn write_corrections(import: &Import, rejects: &Path) -> anyhow::Result<PathBuf>
         }
     }
     let workbook = write_workbook(&header, &rows)?;
-    let path = unused_beside(&import.file, "corrections", "xlsx");
-    File::create_new(&path)?.write_all(&workbook)?;
-    Ok(path)
-}
-
-/// `FILE.STEM.EXTENSION`, with a number after the stem if that exists: a user may have edited it.
-fn unused_beside(file: &Path, stem: &str, extension: &str) -> PathBuf {
-    let (mut path, mut number) = (beside(file, &format!("{stem}.{extension}")), 1_u64);
-    while path.symlink_metadata().is_ok() {
-        number += 1;
-        path = beside(file, &format!("{stem}-{number}.{extension}"));
-    }
-    path
+    let path = beside(&import.file, "corrections.xlsx");
+    let (mut file, number) = create_numbered(&path)?;
+    file.write_all(&workbook)?;
+    Ok(numbered(&path, number))
 }
