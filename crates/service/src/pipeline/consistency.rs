@@ -110,7 +110,10 @@ impl ServiceParts {
         }
         let is_met = match level {
             ReadLevel::Any => true,
-            ReadLevel::Within(bound) => self.consensus.staleness().is_some_and(|it| it <= bound),
+            ReadLevel::Within(bound) => self
+                .consensus
+                .staleness_bound()
+                .is_some_and(|it| it <= bound),
             ReadLevel::After(_) | ReadLevel::Linearizable => false,
         };
         // Most reads need no barrier, and their futures should not carry the room for one.
@@ -180,7 +183,7 @@ impl ServiceParts {
         };
         let need = match level {
             ReadLevel::Within(bound) => {
-                let staleness = self.consensus.staleness();
+                let staleness = self.consensus.staleness_bound();
                 TooStale { staleness, bound }.to_string()
             }
             _ => "the call needs current data".to_owned(),
