@@ -223,6 +223,12 @@ impl<R: BufRead> Table<R> {
         Some(*column as usize)
     }
 
+    /// Whether the column has a cell that the spreadsheet stores as a date.
+    pub(crate) fn has_date_cell(&self, column: usize) -> bool {
+        let sheet = self.sheet.as_ref();
+        sheet.is_some_and(|it| it.date_columns.contains(&(column as u32)))
+    }
+
     /// What a cell of the record displays, if that is not what it stores.
     pub(crate) fn shown(&self, column: usize) -> Option<&str> {
         let row = self.sheet.as_ref()?.shown.get(&self.row())?;

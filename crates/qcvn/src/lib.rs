@@ -8,3 +8,6 @@ pub use citizen::Layout;
 
 /// The namespace of citizen data.
 pub const NAMESPACE: &str = "http://www.mic.gov.vn/dancu/1.0";
+
+/// The `GhiChu` of a collection that holds stored values, which an import must not reinterpret.
+pub const EXPORT_MARK: &str = "banyan-export";

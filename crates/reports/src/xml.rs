@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, Seek as _, Write as _};
 use std::time::{Duration, UNIX_EPOCH};
 
-use banyan_qcvn::{Layout, NAMESPACE};
+use banyan_qcvn::{EXPORT_MARK, Layout, NAMESPACE};
 use banyan_wire::v1;
 
 use crate::Target;
@@ -39,6 +39,7 @@ fn header(count: u64, time_ms: i64) -> String {
     let end = format!("SoCongDan=\"{count}\">");
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <CongdanCollection xmlns=\"{NAMESPACE}\" ThoiDiemDuLieu=\"{time}\" {end:33}\n"
+         <CongdanCollection xmlns=\"{NAMESPACE}\" GhiChu=\"{EXPORT_MARK}\" \
+         ThoiDiemDuLieu=\"{time}\" {end:33}\n"
     )
 }

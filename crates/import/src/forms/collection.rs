@@ -3,8 +3,8 @@
 use std::io::{self, BufRead};
 
 use banyan_domain::internal::Release as _;
-use banyan_qcvn::NAMESPACE;
 use banyan_qcvn::xml::{self, Element};
+use banyan_qcvn::{EXPORT_MARK, NAMESPACE};
 use banyan_wire::{text, v1};
 
 use super::reader::key_bits;
@@ -23,6 +23,7 @@ pub struct Collection<R> {
     count: u64,
     ended: bool,
     is_update: bool,
+    is_export: bool,
     ethnic_codes: Option<EthnicCodes>,
     tally: Tally,
 }
@@ -64,6 +65,7 @@ impl<R: BufRead> Collection<R> {
             count: 0,
             ended: false,
             is_update: false,
+            is_export: root.attribute("GhiChu") == Some(EXPORT_MARK),
             ethnic_codes: None,
             tally: Tally::default(),
         })
@@ -143,13 +145,20 @@ impl<R: BufRead> Collection<R> {
                 faults.push(RowFault::named(format!("CongDan/{path}"), message));
             }
         }
+        if !self.is_export {
+            split_names(&mut form);
+        }
         complete(&mut form);
         if self.is_update {
             super::household::drop_headless(&mut form, &mut self.tally);
         }
         let ordinal = self.count - 1;
         let key_bits = key_bits(ordinal, Vec::from_iter(form.values()).join("\0").as_bytes());
-        placeholder::clear(&mut form, &mut self.tally, &mut faults);
+        if self.is_export {
+            placeholder::clear_marks(&mut form, &mut self.tally, &mut faults);
+        } else {
+            placeholder::clear(&mut form, &mut self.tally, &mut faults);
+        }
         // A name that contradicts its code shows that the file may not use the regulation's codes.
         let agrees =
             |group: String| text::ETHNICITIES.code(form.get(Column::Ethnicity)) == Ok(group);
@@ -283,8 +292,7 @@ fn person_offset(path: &str) -> Parsed<usize> {
     paths.iter().position(|it| *it == path).ok_or(UNKNOWN)
 }
 
-/// Fills in what depends on several elements.
-fn complete(form: &mut Form) {
+fn split_names(form: &mut Form) {
     for family in [
         Column::FamilyName,
         Column::FatherFamilyName,
@@ -302,6 +310,10 @@ fn complete(form: &mut Form) {
             }
         }
     }
+}
+
+/// Fills in what depends on several elements.
+fn complete(form: &mut Form) {
     if form.get(Column::Nationalities).is_empty() {
         form.set(Column::Nationalities, "VN");
     }
@@ -370,6 +382,22 @@ mod tests {
                     "{file}"
                 );
             }
+        }
+    }
+
+    #[test]
+    fn only_an_export_keeps_a_name_that_starts_like_a_title() {
+        let (pin, mut data) = person(&read(SAMPLE.as_bytes()).unwrap()[0]);
+        let mut name = data.name.clone().unwrap();
+        (name.family, name.middle) = ("Ông".into(), "Nguyễn Văn".into());
+        data.father.get_or_insert_default().name = Some(name);
+        for (remark, is_kept) in [(EXPORT_MARK, true), ("", false)] {
+            let file = format!(
+                "<CongdanCollection xmlns='{NAMESPACE}' GhiChu='{remark}'>{}</CongdanCollection>",
+                Layout::Annex.citizen(&pin, &data)
+            );
+            let father = person(&read(file.as_bytes()).unwrap()[0]).1.father.unwrap();
+            assert_eq!(father.name.unwrap().family == "Ông", is_kept);
         }
     }
 

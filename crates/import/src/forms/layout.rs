@@ -283,10 +283,13 @@ impl Layout {
             .filter(|it| !cells[*it].is_empty() || self.targets[*it] == Target::Hamlet)
             .collect();
         order.sort_by_cached_key(|it| (self.targets[*it] == Target::Hamlet, self.address_at(*it)));
+        let is_exported = self.is_exported(table);
         for index in order {
             let (target, cell) = (self.targets[index], &*cells[index]);
             if let Some(column) = target.column() {
-                let checked = table.check_cell(cell, column.takes_date());
+                // A stored text may read like a date.
+                let is_stored = is_exported && !table.has_date_cell(index);
+                let checked = table.check_cell(cell, column.takes_date() || is_stored);
                 let filled = checked.and_then(|()| match self.address_at(index) {
                     Some(first) => {
                         let supplied = self.supplied_place(table, &filling.form, first);

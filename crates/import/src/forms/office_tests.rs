@@ -449,7 +449,15 @@ fn an_export_is_read_as_it_was_stored() {
         birth_registration_province,permanent_province,permanent_detail,father_full_name,\
         record_version";
     let header = Vec::from_iter(header.split(',').map(str::to_owned));
-    let details = ["- Xóm 3", "'- Xóm 3", "'Xóm 3", "Xóm 3; -4", "=1,\"2\""];
+    let details = [
+        "- Xóm 3",
+        "'- Xóm 3",
+        "'Xóm 3",
+        "Xóm 3; -4",
+        "=1,\"2\"",
+        "Xóm 3, đã chuyển đi",
+        "2001-02-03",
+    ];
     let father = "Ông Nguyễn Văn Ba";
     let rows = details.map(|detail| {
         let cells = [
@@ -462,7 +470,7 @@ fn an_export_is_read_as_it_was_stored() {
     for file in [text.into_bytes(), write_workbook(&header, &rows).unwrap()] {
         read(file, &[])
             .has(|it| it.permanent_residence.unwrap().detail, &details)
-            .has(|it| it.father.unwrap().name.unwrap().family, &["Ông"; 5]);
+            .has(|it| it.father.unwrap().name.unwrap().family, &["Ông"; 7]);
     }
 }
 

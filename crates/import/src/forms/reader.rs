@@ -599,7 +599,7 @@ impl<R: BufRead> Reader<R> {
             let cause = reasons::OTHER_HEADER.with(&[&line]);
             return Ok((Form::new(), vec![RowFault::of_row(cause)]));
         }
-        // An export holds stored values: none is a ditto mark, and no name has a title to remove.
+        // An export holds stored values: none is a ditto mark, a remark or a name with a title.
         let is_exported = layout.is_exported(table);
         if layout.is_corrections || is_exported {
             context.above = None;
@@ -659,7 +659,8 @@ impl<R: BufRead> Reader<R> {
                 .map(|it| reasons::DEPARTED_HEADING.with(&[&it]));
             faults.extend(below.map(RowFault::of_row));
             let homes = [Column::PermanentDetail, Column::CurrentDetail].into_iter();
-            let remarked = homes.filter(|it| placeholder::tells_of_departure(form.get(*it)));
+            let remarked =
+                homes.filter(|it| !is_exported && placeholder::tells_of_departure(form.get(*it)));
             faults.extend(remarked.map(|it| RowFault::of(it, reasons::ADDRESS_REMARK)));
         }
         Ok((form, faults))

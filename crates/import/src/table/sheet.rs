@@ -38,6 +38,9 @@ pub(crate) struct Marks {
     pub(crate) skipped_sheets: usize,
     /// By row and column, the text of cells that display something other than they store.
     pub(super) shown: BTreeMap<u32, BTreeMap<u32, String>>,
+    /// The columns with a cell whose type is a date.
+    #[serde(default)]
+    pub(super) date_columns: BTreeSet<u32>,
     /// Rows that are hidden or have struck-out text.
     pub(super) hidden: BTreeSet<u32>,
     /// By row, the column of a cell with a comment.
@@ -166,6 +169,7 @@ impl<'a> Grid<'a> {
         parts: Parts,
     ) -> Result<(), ReadError> {
         let text = format!("{year:04}-{month:02}-{day:02}");
+        self.marks.date_columns.insert(at.1);
         match parts {
             Parts::Year => self.show(at, year.to_string())?,
             Parts::MonthAndYear => self.show(at, format!("{month:02}/{year}"))?,
