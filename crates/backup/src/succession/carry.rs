@@ -110,9 +110,8 @@ impl Restrictions {
             if !Feature::PurposeStaleness.is_on(view.features().map_err(local)?) {
                 terms.max_staleness_seconds = None;
             }
-            let terms = own.as_ref().and_then(|it| {
-                Some(it.terms.narrowed(&terms)).filter(|narrowed| *narrowed != it.terms)
-            });
+            let before = own.as_ref().map(|it| it.terms.clone()).unwrap_or_default();
+            let terms = Some(before.narrowed(&terms)).filter(|it| *it != before);
             let own = own.map(|it| it.entry);
             let entry = directory::narrowed(own.as_ref(), later);
             if own.as_ref() != Some(&entry) || terms.is_some() {

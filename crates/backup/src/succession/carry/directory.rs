@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use banyan_domain::directory::{
     Details, DirectoryView as _, Entry, EntryKind, EntryVersion, FeedGrant, Officer, Purpose, Terms,
 };
-use banyan_domain::{Timestamp, ViewFault};
+use banyan_domain::{Role, Timestamp, ViewFault};
 use banyan_storage::ReadView;
 
 pub(super) fn all(view: &ReadView, kind: EntryKind) -> Result<Vec<EntryVersion>, ViewFault> {
@@ -44,14 +44,13 @@ pub(super) fn restricted(
                 }
                 continue;
             }
-            // A certificate works without an entry, so a suspension needs one.
+            // A certificate works without an entry, so a suspension or a limit needs one.
             let Some(officer) = entry.officer() else {
                 continue;
             };
             let organisation = later.entry(EntryKind::Organisation, &officer.organisation)?;
             entry.suspended |= organisation.as_ref().is_some_and(|it| it.entry.suspended);
-            if let Some(organisation) = organisation.map(|it| it.entry).filter(|_| entry.suspended)
-            {
+            if let Some(organisation) = organisation.map(|it| it.entry) {
                 if own
                     .entry(EntryKind::Organisation, &organisation.id)?
                     .is_none()
@@ -86,6 +85,8 @@ pub(super) fn narrowed(own: Option<&Entry>, later: &Entry) -> Entry {
         ) => {
             it.subject
                 .take_if(|it| own.is_none() || Some(&*it) != subject.as_ref());
+            // An agency's entry also grants its organisation's purposes, and grants are discarded.
+            entry.suspended |= own.is_none() && *role == Role::Agency;
             // The old post has ended, and the new one is discarded.
             entry.suspended |= it.organisation != *organisation || it.role != *role;
         }
@@ -124,11 +125,35 @@ fn narrow_purpose(own: &mut Purpose, later: &Purpose) {
 pub(super) fn describe(own: Option<&Entry>, entry: &Entry) -> String {
     let effect = match (own, &entry.details) {
         _ if entry.suspended && own.is_none_or(|it| !it.suspended) => "suspended",
-        (None, _) => "added without purposes, for a suspended officer",
+        (None, Details::Officer(_)) => "added without sign-in, to limit certificates",
+        (None, _) => "added without purposes, for an officer's entry",
         (_, Details::Organisation(_)) => "purposes withdrawn",
         (Some(own), Details::Officer(_)) if own == entry => "office code set",
         (_, Details::Officer(_)) => "sign-in withdrawn",
         (_, Details::Purpose(_)) => "narrowed",
     };
     format!("{} {}: {effect}", entry.kind().label(), entry.id.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_domain::directory::EntryId;
+
+    use super::*;
+
+    #[test]
+    fn a_discarded_officer_entry_limits_and_grants_nothing() {
+        for (role, suspended) in [(Role::Planner, false), (Role::Agency, true)] {
+            let later = Entry {
+                id: EntryId::new("an@police").unwrap(),
+                suspended: false,
+                details: Details::Officer(Officer {
+                    organisation: EntryId::new("police").unwrap(),
+                    role,
+                    subject: None,
+                }),
+            };
+            assert_eq!(narrowed(None, &later), Entry { suspended, ..later });
+        }
+    }
 }
