@@ -12,7 +12,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 use serde_json::Value;
 
-use crate::provider::FETCH_PAUSE;
+use crate::provider::{FETCH_PAUSE, Signer};
 use crate::token_use::TokenRefusal;
 use crate::{Provider, ProviderError, Realm, Settings, TokenError, TokenRules, token_use};
 
@@ -123,6 +123,7 @@ pub async fn authenticate_with(provider: &Provider, token: &str) -> Result<Accou
         subject: subject.ok_or(TokenError::NoSubject)?.to_owned(),
         expires: claims.expires,
         token: token.to_owned(),
+        signer: provider.signer(&claims),
     })
 }
 
@@ -140,6 +141,7 @@ pub struct Account {
     subject: String,
     expires: i64,
     token: String,
+    signer: Signer,
 }
 
 impl Account {
@@ -151,7 +153,8 @@ impl Account {
     /// Looks up the holder's current role. Call this for every request.
     ///
     /// # Errors
-    /// The token has expired, or its holder is unknown or must not use the node `admitted_by`.
+    /// The token has expired, its key is withdrawn, or its holder is unknown or must not use the
+    /// node `admitted_by`.
     pub fn caller(
         &self,
         service: &Service,
@@ -159,6 +162,9 @@ impl Account {
     ) -> Result<Arc<Authenticated>, ErrorDetail> {
         if service.clock.now_ms() / 1000 >= self.expires {
             return Err(TokenError::NotValidNow.into());
+        }
+        if !self.signer.is_published() {
+            return Err(TokenError::UnknownKey.into());
         }
         let (principal, role) = match self.realm {
             Realm::Officers => service.officer_by_subject(&self.subject)?,

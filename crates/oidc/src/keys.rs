@@ -1,5 +1,7 @@
 //! A provider's signing keys, and the validation of a token against them.
 
+use std::sync::Arc;
+
 use banyan_io::internal::expansion;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use jsonwebtoken::errors::ErrorKind;
@@ -43,10 +45,12 @@ pub enum TokenError {
 pub(crate) struct Claims {
     pub(crate) values: Value,
     pub(crate) expires: i64,
+    /// The key that signed the token.
+    pub(crate) key: Arc<Jwk>,
 }
 
-/// Public keys with their ids.
-pub(crate) struct KeySet(Vec<(Option<String>, DecodingKey)>);
+/// Public keys, as published and decoded.
+pub(crate) struct KeySet(Vec<(Arc<Jwk>, DecodingKey)>);
 
 impl KeySet {
     /// Skips keys that are malformed, symmetric or not for signatures.
@@ -58,13 +62,17 @@ impl KeySet {
         let keys = signing.filter_map(|key| {
             let jwk = Jwk::deserialize(key).ok()?;
             let key = DecodingKey::from_jwk(&jwk).ok()?;
-            (key.family() != AlgorithmFamily::Hmac).then_some((jwk.common.key_id, key))
+            (key.family() != AlgorithmFamily::Hmac).then_some((Arc::new(jwk), key))
         });
         Self(keys.take(KEYS_MAX).collect())
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    pub(crate) fn contains(&self, key: &Jwk) -> bool {
+        self.0.iter().any(|(it, _)| it.algorithm == key.algorithm)
     }
 
     /// `now` is in seconds since 1970.
@@ -88,13 +96,13 @@ impl KeySet {
         // The library would read the system's clock instead of the node's.
         validation.validate_exp = false;
         let mut failure = TokenError::UnknownKey;
-        for (_, key) in self
+        for (jwk, key) in self
             .0
             .iter()
-            .filter(|(id, _)| header.kid.is_none() || *id == header.kid)
+            .filter(|(it, _)| header.kid.is_none() || it.common.key_id == header.kid)
         {
             match jsonwebtoken::decode(token, key, &validation).map_err(|error| error.into_kind()) {
-                Ok(token) => return check_claims(token.claims, now),
+                Ok(token) => return check_claims(token.claims, Arc::clone(jwk), now),
                 Err(ErrorKind::InvalidSignature) => failure = TokenError::Signature,
                 Err(
                     ErrorKind::InvalidIssuer
@@ -108,7 +116,7 @@ impl KeySet {
     }
 }
 
-fn check_claims(values: Value, now: i64) -> Result<Claims, TokenError> {
+fn check_claims(values: Value, key: Arc<Jwk>, now: i64) -> Result<Claims, TokenError> {
     let time = |name: &str, default| match values.get(name) {
         Some(value) => value
             .as_f64()
@@ -126,7 +134,11 @@ fn check_claims(values: Value, now: i64) -> Result<Claims, TokenError> {
     if values.get("cnf").is_some() {
         return Err(TokenError::Bound);
     }
-    Ok(Claims { values, expires })
+    Ok(Claims {
+        values,
+        expires,
+        key,
+    })
 }
 
 #[cfg(test)]
@@ -172,6 +184,17 @@ mod tests {
             json!({"kid": "shared", "kty": "oct", "k": public}),
         ]);
         keys.verify(token, "provider", "banyan", NOW).err()
+    }
+
+    #[test]
+    fn a_key_is_withdrawn_even_if_another_takes_its_id() {
+        let published = |byte: u8| {
+            let x = BASE64.encode([byte; 32]);
+            KeySet::new(&[json!({"kty": "OKP", "crv": "Ed25519", "kid": "a", "x": x})])
+        };
+        let signer = Arc::clone(&published(1).0[0].0);
+        assert!(published(1).contains(&signer));
+        assert!(!published(2).contains(&signer) && !KeySet::new(&[]).contains(&signer));
     }
 
     #[test]

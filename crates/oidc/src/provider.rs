@@ -67,6 +67,24 @@ struct State {
     failed: bool,
 }
 
+/// The key that signed a token.
+#[derive(Clone)]
+pub(crate) struct Signer {
+    key: Arc<jsonwebtoken::jwk::Jwk>,
+    state: watch::Receiver<State>,
+}
+
+impl Signer {
+    /// Whether the keys that were last fetched still include it.
+    pub(crate) fn is_published(&self) -> bool {
+        let state = self.state.borrow();
+        state
+            .cached
+            .as_ref()
+            .is_some_and(|it| it.keys.contains(&self.key))
+    }
+}
+
 /// An identity provider and its last known keys.
 pub struct Provider {
     pub(crate) settings: Settings,
@@ -198,6 +216,13 @@ impl Provider {
                 verify(self.fresh().await.ok_or(TokenError::Unavailable)?)
             }
             Some(result) => result,
+        }
+    }
+
+    pub(crate) fn signer(&self, claims: &Claims) -> Signer {
+        Signer {
+            key: Arc::clone(&claims.key),
+            state: self.state.subscribe(),
         }
     }
 
