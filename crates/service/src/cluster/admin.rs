@@ -147,6 +147,7 @@ pub(crate) async fn status(
         conditions: service.health().reported(),
         clock_ms: service.consensus.cluster_clock().local().get(),
         backup_repository: backups.repository,
+        backups_declined: service.waivers.backups,
         last_backup_ms: backups.newest_ms.unwrap_or(0),
         evidence: Some(Box::new(Evidence::clone(&service.evidence()))),
         forecast,

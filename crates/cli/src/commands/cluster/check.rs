@@ -218,7 +218,16 @@ fn assess(answers: &Answers) -> Vec<Check> {
     });
     let backups = match backup_line(&nodes) {
         Some(line) if nodes.iter().all(|it| it.last_backup_ms == 0) => Err(line),
-        line => Ok(line.unwrap_or_else(|| "not checked: no repository is configured".into())),
+        Some(line) => Ok(line),
+        None if nodes.iter().any(|it| it.backups_declined)
+            && leader.as_ref().ok().is_none_or(|it| it.backups_declined) =>
+        {
+            Ok("declined in the configuration (backup.declined)".into())
+        }
+        // Only a leader reports `backups_missing`.
+        None => leader
+            .clone()
+            .map(|_| "not checked: no repository is configured".into()),
     };
     let services = leader.clone().map(|it| match it.forecast {
         Some(_) => "no fault is known".into(),
@@ -283,12 +292,13 @@ mod tests {
             (
                 "no_quorum",
                 "writes",
-                ["leader writes survival services", ""],
+                ["leader writes survival backups services", ""],
             ),
             ("disk_low", "writes", ["writes", ""]),
             ("survival_at_risk", "nothing", ["survival", ""]),
             ("survival_unknown", "nothing", ["survival", ""]),
             ("replicas_differ", "nothing", ["replicas", ""]),
+            ("backups_missing", "nothing", ["backups", ""]),
             ("backup_stale", "nothing", ["backups", ""]),
             ("cannot_restart", "nothing", ["nodes", ""]),
             ("of_a_later_release", "nothing", ["", "nodes"]),
@@ -299,6 +309,17 @@ mod tests {
             };
             assert_eq!(results(leader), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn declined_backups_are_named() {
+        let node = StatusResponse {
+            backups_declined: true,
+            ..Default::default()
+        };
+        let checks = assess(&[("central-1".to_owned(), Ok(node))].into());
+        let backups = checks.iter().find(|it| it.name == "backups").unwrap();
+        assert!(backups.passed && backups.detail.starts_with("declined"));
     }
 
     #[test]
