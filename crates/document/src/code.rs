@@ -200,6 +200,10 @@ impl KeySet {
         let signature = signature.filter(|it| it.len() == 64 && header.alg == ALGORITHM);
         let signature = signature.ok_or(Invalid::Malformed)?;
         let (key, revoked_at) = self.find(&header.kid).ok_or(Invalid::UnknownKey)?;
+        // Among real keys, a specimen would be valid and lose its mark.
+        if key.specimen && !self.is_specimen() {
+            return Err(Invalid::UnknownKey);
+        }
         if !key.verifies(message, &signature) {
             return Err(Invalid::Altered);
         }

@@ -115,6 +115,19 @@ fn the_longest_address_leaves_a_full_code_and_the_name_stays() {
 }
 
 #[test]
+fn real_keys_never_verify_a_specimen() {
+    let (mut real, mut specimens) = (KeySet::default(), KeySet::default());
+    new_key(&mut real);
+    let code = claims().sign(&new_key(&mut specimens)).unwrap();
+    specimens.mark_as_specimen();
+    let json = |keys: &KeySet| serde_json::to_value(keys).unwrap();
+    let both = serde_json::json!({"keys": [json(&real)["keys"][0], json(&specimens)["keys"][0]]});
+    for keys in [real, KeySet::parse(&both.to_string()).unwrap()] {
+        assert_eq!(keys.verify(&code).err(), Some(Invalid::UnknownKey));
+    }
+}
+
+#[test]
 fn a_specimen_key_and_its_successors_mark_their_documents() {
     let mut keys = KeySet::default();
     let first = new_key(&mut keys);
