@@ -392,12 +392,21 @@ fn a_subscription_of_an_earlier_release_delivers_until_its_deadline() {
     eventually("the deadline", || {
         (stored(&it).resume_by_ms > 0).then_some(())
     });
+    let is_warned = || {
+        let service = it.api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
+        let conditions = service.health().conditions;
+        conditions
+            .iter()
+            .any(|it| it.check.name == "subscriptions_ending")
+    };
+    eventually("the warning", || is_warned().then_some(()));
     it.api.person(data("Tư", "1980-02-02", "male", &vinh()));
     it.delivered(4);
     forget_credential(1);
     it.until("state", json!("unauthorised"));
     assert_eq!(it.change(BANK, "resume", json!({})), 200);
     it.until("state", json!("active"));
+    eventually("no warning", || (!is_warned()).then_some(()));
 }
 
 fn stored(it: &Story) -> StoredSubscription {

@@ -40,6 +40,7 @@ impl Service {
         if let Some(assessment) = self.assessment(&status) {
             self.check_writes(&status, &mut health);
             self.check_members(&status, &mut health);
+            self.check_subscriptions(&mut health);
             if self.lacks_backups() {
                 let advice = "set backup.url, or backup.declined = true";
                 health.add(Check::BACKUPS_MISSING, advice);
@@ -223,6 +224,19 @@ impl Service {
             if let Some(detail) = detail {
                 health.add(check, detail);
             }
+        }
+    }
+
+    fn check_subscriptions(&self, health: &mut Health) {
+        let all = self.read_local(|view| view.subscriptions());
+        let count = all
+            .iter()
+            .flatten()
+            .filter(|it| it.resume_by_ms != 0)
+            .count();
+        if count > 0 {
+            let detail = format!("{count}; `banyan subscription list` shows the deadlines");
+            health.add(Check::SUBSCRIPTIONS_ENDING, detail);
         }
     }
 

@@ -117,6 +117,8 @@ macro_rules! health_conditions {
                 "this voter cannot reach the biometric matcher";
             DOCUMENT_KEY_UNUSABLE "document_key_unusable" Nothing Warning Services "guides/documents.md"
                 "a node cannot sign documents, or cannot verify those of another";
+            SUBSCRIPTIONS_ENDING "subscriptions_ending" Nothing Warning Services "integrate/change-feed.md"
+                "subscriptions of an earlier release stop unless their owners resume them";
             SERVICE_STOPPED "service_stopped" Nothing Critical Services "operate/health.md"
                 "a service does not work";
             VOTER_STALLED "voter_stalled" Nothing Warning Nodes "runbooks/slow-disk.md"
