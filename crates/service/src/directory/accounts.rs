@@ -155,10 +155,9 @@ impl Service {
         })
     }
 
-    /// Refuses a suspended caller.
+    /// Refuses a caller who is suspended or exceeds their entry.
     pub(crate) fn check_active(&self, context: &mut CallContext) -> Result<(), ErrorDetail> {
-        let is_active = self.look_up_account(context)?;
-        is_active.then_some(()).ok_or_else(no_account)
+        self.look_up_account(context)?.map_or(Ok(()), Err)
     }
 
     fn check_citizen(&self, actor: &Actor, method: &Method) -> Result<(), ErrorDetail> {
