@@ -115,6 +115,12 @@ impl Trouble {
         )
     }
 
+    /// Whether the node is stale, and gives no time after which to ask it again.
+    pub(crate) fn stays_stale(&self) -> bool {
+        let code = self.detail.as_deref().and_then(ErrorDetail::known_code);
+        code == Some(Code::TooStale) && self.next == Next::Other(None)
+    }
+
     /// A try that was not answered within its time.
     pub(crate) fn silence(timeout: Duration) -> Self {
         Self {

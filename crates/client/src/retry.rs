@@ -289,7 +289,8 @@ impl<'a> Journey<'a> {
         if trouble.names_a_cause() {
             self.reported = Some(trouble.clone());
         }
-        if self.roaming == Roaming::Once {
+        let has_no_other = self.roaming == Roaming::Stay || self.route.len() == 1;
+        if self.roaming == Roaming::Once || has_no_other && trouble.stays_stale() {
             return Err(match trouble.next {
                 Next::Untrusted => End::Untrusted(trouble),
                 _ => End::Expired(Some(trouble)),

@@ -192,6 +192,7 @@ async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
     let real = "--signer real.pem --printer keys/printer.pem";
     for (flags, cause) in [
         ("--signer keys/ds.pem", "real cluster"),
+        ("--signer keys/ds.pem --dry-run", "real cluster"),
         ("--signer real.pem", "needs --csca and --printer"),
         ("--signer real.pem --csca csca.pem", "needs --printer"),
         (real, "needs --csca"),

@@ -50,6 +50,23 @@ async fn a_read_goes_elsewhere_when_home_cannot_serve_it() {
 }
 
 #[tokio::test]
+async fn the_only_node_is_asked_again_only_while_it_gives_a_retry_time() {
+    let authority = Authority::new();
+    let node = Node::start(&authority, "nghe-an-1", |call, _| {
+        let stale = ErrorDetail::new(Code::TooStale, "cut off");
+        Reply::fail(match call {
+            0 => stale.with_retry_after(std::time::Duration::from_millis(1)),
+            _ => stale,
+        })
+    })
+    .await;
+    let client = client(&authority, &[&node]);
+    let refusal = client.get_person(GetPersonRequest::default()).await;
+    assert_eq!(refusal.err().unwrap().code(), Some(Code::TooStale));
+    assert_eq!(node.seen().len(), 2);
+}
+
+#[tokio::test]
 async fn a_history_is_read_page_by_page_and_no_page_is_older_than_the_one_before() {
     let authority = Authority::new();
     for (count, calls) in [(0, 1), (7, 1), (10, 1), (11, 2), (40, 4), (55, 6)] {

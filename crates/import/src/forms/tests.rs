@@ -47,8 +47,8 @@ fn office_values_equal_clean_ones() {
             "01,00004,2024-03-04",
         ),
         (place, "nghe an,,", "40,,"),
-        ("ethnicity,religion", "H’Mông,Tin lành", "08,08"),
-        ("ethnicity,religion", "kho mu,Không có", "23,00"),
+        ("religion", "Tin lành", "08"),
+        ("religion", "Không có", "00"),
         ("ethnicity,religion", "Không rõ,chưa rõ", ","),
         ("nationalities", "Hàn Quốc;United States;Nga", "KR;US;RU"),
         ("marital_status", "Độc thân", "never_married"),
@@ -70,6 +70,18 @@ fn office_values_equal_clean_ones() {
             Ok(with(columns, clean).unwrap()),
             "{typed}"
         );
+    }
+    for (typed, code) in [("H’Mông", "08"), ("kho mu", "23")] {
+        let file = format!("{HEADER},ethnicity\n{ROW},{code}\n");
+        let settings = Settings {
+            ethnic_codes: Some(EthnicCodes::Qcvn),
+            ..Settings::default()
+        };
+        let (options, stop) = (Options::default(), || false);
+        let mut coded =
+            Reader::open_as(file.as_bytes(), Format::Csv, &options, &settings, &stop).unwrap();
+        let clean = coded.next().unwrap().unwrap().content.unwrap();
+        assert_eq!(with("ethnicity", typed), Ok(clean), "{typed}");
     }
 }
 

@@ -181,17 +181,18 @@ impl ServiceParts {
             },
             () = cut_off => "is cut off from the leader",
         };
+        let staleness = self.consensus.staleness_bound();
         let need = match level {
-            ReadLevel::Within(bound) => {
-                let staleness = self.consensus.staleness_bound();
-                TooStale { staleness, bound }.to_string()
-            }
+            ReadLevel::Within(bound) => TooStale { staleness, bound }.to_string(),
             _ => "the call needs current data".to_owned(),
         };
         let text = format!("this node {state} and cannot confirm the answer: {need}");
-        Err(ErrorDetail::new(Code::TooStale, text)
-            .with_retry_after(STALE_RETRY)
-            .because("read.cannot_confirm", &[]))
+        let detail = ErrorDetail::new(Code::TooStale, text).because("read.cannot_confirm", &[]);
+        // An outage that has lasted this long is no election, so a prompt retry will not help.
+        if self.consensus.is_cut_off() && staleness.is_some_and(|it| it > VOUCHING_BOUND) {
+            return Err(detail);
+        }
+        Err(detail.with_retry_after(STALE_RETRY))
     }
 
     /// Waits until this node has applied an entry.

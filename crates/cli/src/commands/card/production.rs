@@ -120,6 +120,14 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
         signer_failure(&error, Exit::Usage)
     })?;
     check_signer(arguments, &mut signer)?;
+    // The registry refuses these leases too, but only from feature level 5.
+    if signer.is_specimen() && !is_specimen_cluster(&Session::open(global, Usual::Nobody)?).await? {
+        return Err(
+            Failure::usage("this is a real cluster, and the signer is a specimen").with_advice(
+                "Give --signer a certificate from your own CSCA: see `banyan card request-signer`.",
+            ),
+        );
+    }
     if arguments.dry_run {
         global.output().answer(&Report::default(), || {
             format!("Signer {} can sign. No file was leased.", signer.id())
@@ -134,14 +142,6 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
         lease_seconds: arguments.lease,
     };
     let session = Session::open(global, Usual::Nobody)?;
-    // The registry refuses these leases too, but only from feature level 5.
-    if signer.is_specimen() && !is_specimen_cluster(&session).await? {
-        return Err(
-            Failure::usage("this is a real cluster, and the signer is a specimen").with_advice(
-                "Give --signer a certificate from your own CSCA: see `banyan card request-signer`.",
-            ),
-        );
-    }
     let mut worker = Worker::open(session.client, signer, options)
         .map_err(failure)?
         .with_card_options(card_options);

@@ -80,8 +80,8 @@ pub(crate) struct Purpose {
     /// Days until a customer's listing expires unless it is added again; required with --customers-only
     #[arg(long, value_name = "DAYS")]
     listing_days: Option<u32>,
-    /// Accepted for older scripts; citizens can always end their own listing
-    #[arg(long, value_name = "BOOL", value_parser = ["true"], hide = true)]
+    /// Only true: citizens can always end their own listing
+    #[arg(long, value_name = "BOOL", value_parser = ["true"])]
     citizens_may_end: Option<String>,
     #[command(flatten)]
     target: Target,
