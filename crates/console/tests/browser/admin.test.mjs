@@ -119,7 +119,7 @@ test("administration", async (t) => {
     await act(agency, "Replace the signing secret");
     assert.notEqual(await secret(), first);
     await importRows(["A;Lê Văn Mẫu;01/01/1980;Nam;01"]);
-    await showsSoon(agency, /1 rejected/);
+    await showsSoon(agency, /1 waiting, 1 of them set aside/);
     await look("subscriptions", agency);
     await act(agency, "Resend rejected events");
     await act(agency, "Skip an event", { sequence: "1" });
