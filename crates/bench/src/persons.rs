@@ -129,7 +129,12 @@ impl Persons {
         Population::new(spec).write(&mut forms, Format::Csv)?;
         let mut ranks: BTreeMap<String, u64> = BTreeMap::new();
         let mut templates = Vec::new();
-        let mut forms = Reader::open(Cursor::new(forms), Format::Csv)?;
+        let mut forms = Reader::open(
+            Cursor::new(forms),
+            Format::Csv,
+            &Default::default(),
+            &|| false,
+        )?;
         while let Some(form) = forms.next_form()? {
             let Ok(command) = command_of(form.clone()) else {
                 continue;

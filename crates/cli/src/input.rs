@@ -187,12 +187,10 @@ impl Faults {
     }
 
     /// Returns a parsed value, or notes why there is none.
-    pub(crate) fn parsed<T>(
-        &mut self,
-        field: &str,
-        result: Result<T, impl Into<String>>,
-    ) -> Option<T> {
-        result.map_err(|cause| self.add(field, cause)).ok()
+    pub(crate) fn parsed<T>(&mut self, field: &str, result: Result<T, impl ToString>) -> Option<T> {
+        result
+            .map_err(|cause| self.add(field, cause.to_string()))
+            .ok()
     }
 
     /// One of a list of words with their numbers in the protocol.

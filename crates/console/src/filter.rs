@@ -1,7 +1,8 @@
 //! A page of results under a row of filters. Filters are posted, to keep personal data out of URLs.
 
 use axum::response::{IntoResponse as _, Response};
-use banyan_domain::{CalendarDate, FieldFault};
+use banyan_domain::CalendarDate;
+use banyan_domain::internal::Fault;
 use banyan_import::values;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ErrorDetail;
@@ -87,7 +88,7 @@ pub(crate) fn next_page(
 
 /// A fault of one filter, explained by the message `cause.{reason}`.
 pub(crate) fn invalid(name: &str, reason: &str) -> ErrorDetail {
-    ErrorDetail::invalid_fields(&[FieldFault::new(name, reason)]).because(reason, &[])
+    ErrorDetail::invalid_fields(&[Fault::new(name, reason)]).because(reason, &[])
 }
 
 pub(crate) fn day(input: &Input, name: &str) -> Result<Option<CalendarDate>, ErrorDetail> {

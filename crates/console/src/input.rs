@@ -75,7 +75,7 @@ impl Input {
                     files.insert(name, bytes);
                 }
                 None if bytes.len() > FORM_BYTES_MAX => break,
-                None => input.set_typed(&name, &String::from_utf8_lossy(&bytes)),
+                None => input.set_collapsed(&name, &String::from_utf8_lossy(&bytes)),
             }
         }
         Err(unreadable(()))
@@ -85,7 +85,7 @@ impl Input {
     fn decode(&mut self, bytes: &[u8]) {
         for (name, value) in form_urlencoded::parse(bytes) {
             let Some(name) = name.strip_suffix("[]") else {
-                self.set_typed(&name, &value);
+                self.set_collapsed(&name, &value);
                 continue;
             };
             let list = self.values.entry(name.to_owned()).or_default();
@@ -97,7 +97,7 @@ impl Input {
     }
 
     /// Collapses white space, since the registry stores no line breaks.
-    fn set_typed(&mut self, name: &str, value: &str) {
+    fn set_collapsed(&mut self, name: &str, value: &str) {
         self.set(name, ui::join(" ", value.split_whitespace()));
     }
 

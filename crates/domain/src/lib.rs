@@ -95,7 +95,6 @@ pub use values::codes::{
 };
 pub use values::contact::{Contact, EmailAddress, MobileNumber};
 pub use values::date::{BirthDate, CalendarDate, DeathDate};
-pub use values::faults::{FieldFault, ValueFault};
 pub use values::ids::{
     EventSequence, Fingerprint, HouseholdId, NodeId, PersonId, Position, StayId, Timestamp,
     VersionNumber,
@@ -152,7 +151,7 @@ pub mod internal {
     pub use crate::persons::timeline::all_data;
     pub use crate::persons::valid_time::past::Past;
     pub use crate::persons::void_request::{has_request_outside_undo, requesting_version};
-    pub use crate::reasons::typed as reasons;
+    pub use crate::reasons;
     pub use crate::state::gates::Feature;
     pub use crate::state::tables::Tables;
     pub use crate::statistics::census::Census;
@@ -160,5 +159,5 @@ pub mod internal {
     pub use crate::units::withdrawal::replay_reform;
     pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
     pub use crate::values::address::addresses_agree;
-    pub use crate::values::fault_reason::{Argument, Fault, FaultReason, ReasonRow, Release};
+    pub use crate::values::faults::{Argument, Fault, FaultReason, ReasonRow};
 }

@@ -1,78 +1,20 @@
 //! The stable reasons of field faults, and their messages.
 //!
 //! The registry passes a reason as a code with arguments, and renders its message from the row.
-//! [`FieldFault`](crate::FieldFault) and the parsers' errors are released types that hold only the
-//! message. For their callers, [`decode`] is the inverse of [`fill`].
 
-use std::fmt::Display;
-
-/// Declares a constant for each message, and `ALL`. `{}` stands for a number, `{*}` for any text.
-///
-/// A table that starts with `in "family";` also gets the internal module `typed`, which has a typed
-/// reason of the same name for each row.
+/// Declares a reason for each row, and `ALL`. `{}` stands for a number, `{*}` for any text.
 #[macro_export]
 macro_rules! reason_table {
     (in $family:literal; $($name:ident = $message:literal;)+) => {
-        $crate::reason_table! { $($name = $message;)+ }
+        use $crate::internal::FaultReason;
 
-        #[doc(hidden)]
-        pub mod typed {
-            use $crate::internal::{FaultReason, ReasonRow};
-
-            $(pub const $name: FaultReason =
-                FaultReason::of(&($family, stringify!($name), super::$name));)+
-            pub const ROWS: &[ReasonRow] = &[$(($family, stringify!($name), super::$name)),+];
-        }
+        $(
+            #[doc = concat!("``` ", $message, " ```")]
+            pub const $name: FaultReason = FaultReason::of(&($family, stringify!($name), $message));
+        )+
+        /// Every reason of this table.
+        pub const ALL: &[FaultReason] = &[$($name),+];
     };
-    ($($name:ident = $message:literal;)+) => {
-        $(#[doc = concat!("``` ", $message, " ```")] pub const $name: &str = $message;)+
-        /// The name and message of every reason.
-        pub const ALL: &[(&str, &str)] = &[$((stringify!($name), $name)),+];
-    };
-}
-
-/// Splits at the first placeholder, and says whether that takes any text.
-fn split(template: &str) -> Option<(&str, bool, &str)> {
-    let (head, rest) = template.split_once('{')?;
-    let (kind, tail) = rest.split_once('}')?;
-    Some((head, kind == "*", tail))
-}
-
-/// Makes a message from a row and its arguments.
-#[must_use]
-pub fn fill(template: &str, arguments: &[&dyn Display]) -> String {
-    match (split(template), arguments) {
-        (Some((head, _, tail)), [first, rest @ ..]) => format!("{head}{first}{}", fill(tail, rest)),
-        _ => template.to_owned(),
-    }
-}
-
-/// The name of the row that made a whole message, and its arguments.
-#[must_use]
-pub fn decode<'a>(
-    table: &[(&'static str, &str)],
-    message: &'a str,
-) -> Option<(&'static str, Vec<&'a str>)> {
-    let mut rows = table.iter();
-    rows.find_map(|(name, template)| Some((*name, arguments(template, message)?)))
-}
-
-pub(crate) fn arguments<'a>(mut template: &str, mut message: &'a str) -> Option<Vec<&'a str>> {
-    let mut found = Vec::new();
-    while let Some((head, is_text, tail)) = split(template) {
-        message = message.strip_prefix(head)?;
-        let end = match split(tail) {
-            Some((next, ..)) => message.find(next)?,
-            None => message.strip_suffix(tail)?.len(),
-        };
-        let (argument, rest) = message.split_at(end);
-        if !is_text && argument.parse::<u64>().is_err() {
-            return None;
-        }
-        found.push(argument);
-        (template, message) = (tail, rest);
-    }
-    (template == message).then_some(found)
 }
 
 crate::reason_table! {
@@ -203,20 +145,4 @@ crate::reason_table! {
     MOVER_RELATION = "must not be set for the head or a temporary residence";
     EVENT_KINDS = "must name at least one kind of event";
     FEED_AREA = "must be `all` or a unit code of 2, 3 or 5 digits";
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_message_decodes_to_its_own_row() {
-        for (name, template) in ALL {
-            let message = fill(template, &[&7, &80, &900, &6]);
-            let given = ["7", "80", "900", "6"][..template.matches('{').count()].to_vec();
-            assert_eq!(decode(ALL, &message), Some((*name, given)));
-            assert_eq!(decode(ALL, &format!("số {message}")), None, "{name}");
-        }
-        assert_eq!(decode(ALL, "must be at most 9 visible characters"), None);
-    }
 }

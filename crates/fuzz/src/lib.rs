@@ -53,7 +53,7 @@ fn xml(bytes: &[u8]) -> bool {
 }
 
 fn forms(bytes: &[u8], format: Format) -> bool {
-    Reader::open(bytes, format).is_ok_and(has_valid)
+    Reader::open(bytes, format, &Default::default(), &|| false).is_ok_and(has_valid)
 }
 
 fn has_valid(rows: impl Iterator<Item = std::io::Result<Row>>) -> bool {

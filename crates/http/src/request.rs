@@ -5,7 +5,8 @@
 
 use std::fmt::{self, Write as _};
 
-use banyan_domain::FieldFault;
+use banyan_domain::internal::{Fault, FaultReason};
+use banyan_domain::reasons;
 use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
@@ -81,10 +82,10 @@ impl State {
     }
 
     /// Records the first, and so the innermost, error.
-    fn refuse<E: Error>(&mut self, rule: String) -> E {
+    fn refuse<E: Error>(&mut self, rule: impl Into<FaultReason>) -> E {
         let path = self.path.strip_prefix('.').unwrap_or("body");
         self.fault
-            .get_or_insert_with(|| ErrorDetail::invalid_fields(&[FieldFault::new(path, rule)]));
+            .get_or_insert_with(|| ErrorDetail::invalid_fields(&[Fault::new(path, rule)]));
         E::custom("")
     }
 
@@ -113,11 +114,11 @@ impl Value<'_> {
         (!self.is_list).then_some(self.kind)
     }
 
-    fn rule(&self) -> String {
+    fn rule(&self) -> FaultReason {
         match self.single() {
             None => "must be an array".into(),
             Some(Kind::Bool) => "must be true or false".into(),
-            Some(Kind::Number(max)) => format!("must be an integer from 0 to {max}"),
+            Some(Kind::Number(max)) => format!("must be an integer from 0 to {max}").into(),
             Some(Kind::Text | Kind::Country | Kind::Ignored) => "must be a string".into(),
             Some(Kind::Base64) => "must be base64url".into(),
             Some(Kind::Uuid) => "must be a UUID".into(),
@@ -125,7 +126,7 @@ impl Value<'_> {
             Some(Kind::Object(_)) => "must be an object".into(),
             Some(Kind::Word(words)) => {
                 let words: Vec<&str> = words.iter().map(|(word, _)| &**word).collect();
-                format!("must be one of {}", words.join(", "))
+                reasons::ONE_OF.with(&[&words.join(", ")])
             }
         }
     }
@@ -161,7 +162,7 @@ impl<'de> Visitor<'de> for Nullable<'_> {
     type Value = bool;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.rule())
+        write!(f, "{}", self.0.rule())
     }
 
     fn visit_none<E: Error>(self) -> Result<bool, E> {
@@ -177,7 +178,7 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.rule())
+        write!(f, "{}", self.rule())
     }
 
     fn visit_bool<E: Error>(self, value: bool) -> Result<(), E> {
@@ -320,7 +321,7 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
         if name == "Consistency" && seen.iter().all(|field| field.oneof.is_none()) {
             return Err(self
                 .state
-                .refuse("must have one of local, session, linearizable".into()));
+                .refuse("must have one of local, session, linearizable"));
         }
         match self.number {
             0 => *self.out = encoded,

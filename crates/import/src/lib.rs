@@ -13,7 +13,6 @@ pub mod values;
 /// For this project's own crates. Not part of the stable API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::forms::faults::{OpenFault, RowFault};
     pub use crate::forms::list::List;
     pub use crate::forms::rivals::Rivals;
     pub use crate::pipeline::run_with_outcomes;

@@ -564,7 +564,7 @@ pub fn importable(row: forms::Row, made: Timestamp) -> Row {
                 .into_iter()
                 .map(|fault| Fault {
                     field: fault.column,
-                    message: fault.message,
+                    message: fault.reason.to_string(),
                 })
                 .collect()
         }),

@@ -1,6 +1,6 @@
 //! The stable reasons of a list's faults and notes; see [`banyan_domain::reasons`].
 //!
-//! The rows named `IN_…` contain another message, and come last because they are the least specific.
+//! The rows named `IN_…` contain another reason.
 
 banyan_domain::reason_table! {
     in "import";

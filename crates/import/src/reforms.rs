@@ -3,12 +3,11 @@
 use std::io::{self, BufRead};
 
 use banyan_domain::AreaCode;
-use banyan_domain::internal::{FaultReason, Release};
+use banyan_domain::internal::FaultReason;
 use banyan_wire::v1;
 
-use crate::forms::{HeaderFault, OpenError, OpenFault, RowFault};
-use crate::pipeline::Fault;
-use crate::reasons::typed as reasons;
+use crate::forms::{HeaderFault, OpenFault, RowFault};
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{ZEROS_LOST, is_digits, is_one_of, same_words};
 
@@ -28,73 +27,31 @@ const FAULTS_MAX: usize = 20;
 
 /// Why a file of reforms is refused.
 #[derive(Debug, thiserror::Error)]
-pub enum ReadError {
+pub enum ReadFault {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]
-    Open(#[from] OpenError),
+    Open(#[from] OpenFault),
     #[error("the file has no data rows")]
     Empty,
-    /// Each fault names its line and column.
-    #[error("the file has invalid rows")]
-    Rows(Vec<Fault>),
-}
-
-/// A [`ReadError`] with its reasons.
-#[doc(hidden)]
-#[derive(Debug)]
-pub enum ReadFault {
-    Io(io::Error),
-    Open(OpenFault),
-    Empty,
     /// Each fault with its line.
+    #[error("the file has invalid rows")]
     Rows(Vec<(u64, RowFault)>),
-}
-
-impl Release for ReadFault {
-    type Released = ReadError;
-
-    fn release(self) -> ReadError {
-        let release = |(line, fault): (u64, RowFault)| Fault {
-            field: format!("line {line}, {}", fault.column),
-            message: fault.reason.to_string(),
-        };
-        match self {
-            Self::Io(error) => ReadError::Io(error),
-            Self::Open(fault) => ReadError::Open(fault.release()),
-            Self::Empty => ReadError::Empty,
-            Self::Rows(faults) => ReadError::Rows(faults.into_iter().map(release).collect()),
-        }
-    }
 }
 
 /// Returns the decisions in the order of their first rows, without their effective date.
 ///
 /// # Errors
 /// One invalid row refuses the whole file, because decisions depend on each other.
-pub fn read(input: impl BufRead, options: &Options) -> Result<Vec<v1::ReformUnits>, ReadError> {
-    read_typed(input, options).map_err(Release::release)
-}
-
-/// [`read`] with the reasons of its error.
-///
-/// # Errors
-/// As [`read`].
-#[doc(hidden)]
-pub fn read_typed(
-    input: impl BufRead,
-    options: &Options,
-) -> Result<Vec<v1::ReformUnits>, ReadFault> {
-    let mut table = Table::open(input, options).map_err(ReadFault::Open)?;
+pub fn read(input: impl BufRead, options: &Options) -> Result<Vec<v1::ReformUnits>, ReadFault> {
+    let mut table = Table::open(input, options)?;
     let positions = match table.read_header(|name| column_of(name).is_some()) {
         Err(OpenFault::Empty) => return Err(ReadFault::Empty),
-        header => header
-            .and_then(|it| positions_of(&it))
-            .map_err(ReadFault::Open)?,
+        header => positions_of(&header?)?,
     };
     let mut decisions: Vec<(String, v1::ReformUnits)> = Vec::new();
     let mut faults = Vec::new();
-    while faults.len() < FAULTS_MAX && table.advance().map_err(ReadFault::Io)? {
+    while faults.len() < FAULTS_MAX && table.advance()? {
         let mut refuse = |column: &str, reason: FaultReason| {
             faults.push((table.record.line, RowFault::named(column, reason)));
         };
@@ -167,7 +124,7 @@ fn positions_of(header: &[String]) -> Result<[usize; 6], OpenFault> {
     if fault == HeaderFault::default() {
         Ok(positions)
     } else {
-        Err(OpenFault::Header(fault, Vec::new()))
+        Err(OpenFault::Header(fault))
     }
 }
 
@@ -204,7 +161,7 @@ fn codes(cell: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use super::*;
 
-    fn rows(text: &str) -> Result<Vec<v1::ReformUnits>, ReadError> {
+    fn rows(text: &str) -> Result<Vec<v1::ReformUnits>, ReadFault> {
         let text = format!("reform,unit,name,above,heir_of,part_of\n{text}");
         read(text.as_bytes(), &Options::default())
     }
@@ -217,7 +174,7 @@ mod tests {
             rows("a, 00070,Xã Mới,01 ,00070;00073,\r,,,,,\ra ,002, ,,,").unwrap(),
             clean
         );
-        assert!(matches!(rows(",,,,,\n"), Err(ReadError::Empty)));
+        assert!(matches!(rows(",,,,,\n"), Err(ReadFault::Empty)));
         assert_eq!(read(JULY_2025, &Options::default()).unwrap().len(), 34);
     }
 
@@ -227,11 +184,12 @@ mod tests {
             ("a,00070,,,00073,", "line 2, heir_of", "inherits nothing"),
             ("\na,7,Xã Mới,01,,", "line 3, unit", "leading zeros"),
         ] {
-            let Err(ReadError::Rows(faults)) = rows(row) else {
+            let Err(ReadFault::Rows(faults)) = rows(row) else {
                 panic!("{row} must be refused")
             };
-            assert_eq!(faults[0].field, field);
-            assert!(faults[0].message.contains(cause));
+            let (line, fault) = &faults[0];
+            assert_eq!(format!("line {line}, {}", fault.column), field);
+            assert!(fault.reason.to_string().contains(cause));
         }
     }
 }

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use banyan_domain::internal::FaultReason;
 
 use crate::forms::{LINE_BYTES_MAX, OpenFault};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 pub use child::isolate_workbooks;
 use sheet::Marks;
 use splitter::Splitter;

@@ -2,7 +2,7 @@
 
 use banyan_domain::internal::FaultReason;
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 
 mod address;
 mod date_order;

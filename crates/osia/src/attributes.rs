@@ -108,7 +108,7 @@ fn set(data: &mut v1::PersonData, entry: Entry, text: &str) -> Result<(), String
             text.clone_into(it);
         }
         Slot::Countries(codes) => *codes = text.split(',').map(String::from).collect(),
-        other => other.set(text)?,
+        other => other.set(text).map_err(|reason| reason.to_string())?,
     }
     Ok(())
 }

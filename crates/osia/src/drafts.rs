@@ -103,7 +103,7 @@ impl Request {
 /// The stored text, with sorted members. Sorting copies the tree, so the size is checked first.
 fn encode(content: &impl Serialize) -> Result<String> {
     if serde_json::to_vec(content).is_ok_and(|it| it.len() > CONTENT_BYTES_MAX) {
-        let rule = reasons::fill(reasons::CONTENT_TOO_LONG, &[&CONTENT_BYTES_MAX]);
+        let rule = reasons::CONTENT_TOO_LONG.with(&[&CONTENT_BYTES_MAX]);
         return Err(Error::invalid("content", rule));
     }
     let text = json!(content).to_string();

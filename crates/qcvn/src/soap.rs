@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::directory::SharedField;
-use banyan_domain::{BirthDate, Cmnd, FieldFault, PersonName, Pin};
+use banyan_domain::internal::Fault as ElementFault;
+use banyan_domain::{BirthDate, Cmnd, PersonName, Pin};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 use quick_xml::escape::escape;
@@ -215,7 +216,7 @@ fn envelope(header: String, body: String) -> String {
     format!(r#"<s:Envelope xmlns:s="{ENVELOPE}">{header}{body}</s:Envelope>"#)
 }
 
-fn fields_of(operation: &Element) -> Result<BTreeMap<&'static str, &str>, FieldFault> {
+fn fields_of(operation: &Element) -> Result<BTreeMap<&'static str, &str>, ElementFault> {
     let mut fields = BTreeMap::new();
     for (path, text) in operation.values() {
         let name = match path.split_once('/') {
@@ -223,30 +224,30 @@ fn fields_of(operation: &Element) -> Result<BTreeMap<&'static str, &str>, FieldF
             _ => &path,
         };
         let Some((name, max)) = FIELDS.into_iter().find(|(known, _)| *known == name) else {
-            return Err(FieldFault::new(
+            return Err(ElementFault::new(
                 name,
                 format!("is not a request element in {SERVICE}"),
             ));
         };
         if text.chars().count() > max {
-            return Err(FieldFault::new(
+            return Err(ElementFault::new(
                 name,
                 format!("must have at most {max} characters"),
             ));
         }
         if fields.insert(name, text).is_some() {
-            return Err(FieldFault::new(name, "has more than one value"));
+            return Err(ElementFault::new(name, "has more than one value"));
         }
     }
     Ok(fields)
 }
 
-fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, FieldFault> {
+fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, ElementFault> {
     let required = |name: &str| {
         fields
             .get(name)
             .copied()
-            .ok_or_else(|| FieldFault::new(name, "is required"))
+            .ok_or_else(|| ElementFault::new(name, "is required"))
     };
     let pin = required("SoDinhDanh")?;
     Pin::parse(pin).map_err(|fault| fault.at("SoDinhDanh"))?;
@@ -255,13 +256,13 @@ fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, Fie
         .transpose()
         .map_err(|fault| fault.at("SoCMND"))?;
     let name = PersonName::parse(required("HoVaTen")?).map_err(|_| {
-        FieldFault::new(
+        ElementFault::new(
             "HoVaTen",
             "must be a name of at most 100 characters, without digits",
         )
     })?;
     let born = date_of(required("NgayThangNamSinh")?).ok_or_else(|| {
-        FieldFault::new(
+        ElementFault::new(
             "NgayThangNamSinh",
             "must be a date: yyyy-mm-dd, yyyymmdd or yyyy",
         )

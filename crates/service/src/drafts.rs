@@ -8,7 +8,7 @@ use banyan_domain::policy::{Action, Denial, decide};
 use banyan_domain::{Actor, CommandName, PersonId, VersionNumber, View};
 use banyan_storage::internal::{enrollments_in, has_work_index};
 use banyan_wire::cards::given;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::drafts::draft_to_wire;
 use banyan_wire::person::provenance_to_wire;
 use banyan_wire::v1::{ErrorDetail, ListDraftsRequest, ListDraftsResponse};
@@ -29,7 +29,7 @@ pub(crate) async fn list_drafts(
     request: &ListDraftsRequest,
 ) -> Result<Logged<ListDraftsResponse>, ErrorDetail> {
     let mut faults = Faults::default();
-    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id_typed(id)));
+    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id(id)));
     let purpose = faults.purpose(&request.purpose).flatten();
     let kind = faults.none(DraftKind::from_code(request.kind))?;
     let kind = kind.ok_or_else(|| incomplete("a kind is required"))?;

@@ -297,7 +297,7 @@ fn execute_routed(
         if let Some(office) = &context.office {
             fill_office(&mut method, office);
         }
-        context.named_pin = subject_of(&method).and_then(|it| Pin::parse_typed(it.0).ok());
+        context.named_pin = subject_of(&method).and_then(|it| Pin::parse(it.0).ok());
         context.freshness = service.freshness_of(&method)?;
         let is_agency_read =
             context.actor().role == Role::Agency && method.row().effect == Effect::Reads;

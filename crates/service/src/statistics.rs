@@ -100,7 +100,7 @@ fn unit_in_force(units: UnitsOn<'_>, code: &str) -> Result<Option<AreaCode>, Fau
     if code.is_empty() {
         return Ok(None);
     }
-    let unit = AreaCode::parse_typed(code)?;
+    let unit = AreaCode::parse(code)?;
     match units.today(unit) {
         Some(today) if today == unit => Ok(Some(unit)),
         Some(today) => Err(reasons::UNIT_MERGED.with(&[&unit, &today])),

@@ -4,7 +4,7 @@ use banyan_domain::internal::{Area, Fault, NamedPlace};
 use banyan_domain::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{AreaCode, CalendarDate, Place, ReformNumber, UnitName, UnitsOn, fold};
 use banyan_wire::command::reform_to_wire;
-use banyan_wire::person::{date_from_wire_typed, place_from_wire_typed, provenance_to_wire};
+use banyan_wire::person::{date_from_wire, place_from_wire, provenance_to_wire};
 use banyan_wire::v1::{
     DecidedReform, ErrorDetail, GetUnitsRequest, GetUnitsResponse, ListReformsRequest,
     ListReformsResponse, PlaceUnits, Unit, WrittenPlace,
@@ -35,20 +35,20 @@ pub(crate) async fn get_units(
     // Before each of them gets a fault of its own.
     let mut faults = match faults.0.is_empty() {
         true => faults,
-        false => return Err(ErrorDetail::of_faults(&faults.0)),
+        false => return Err(ErrorDetail::invalid_fields(&faults.0)),
     };
     let codes = request.units.iter().enumerate();
     let codes: Vec<Option<AreaCode>> = codes
-        .map(|(at, code)| faults.take(&format!("units[{at}]"), AreaCode::parse_typed(code)))
+        .map(|(at, code)| faults.take(&format!("units[{at}]"), AreaCode::parse(code)))
         .collect();
     let places = request.places.iter().enumerate();
     let places: Vec<Option<Written>> = places
         .map(|(at, place)| Written::read(place, &format!("places[{at}]"), &mut faults))
         .collect();
     let on = request.on.as_ref();
-    let on = on.and_then(|on| faults.take_all(date_from_wire_typed(on, "on")));
+    let on = on.and_then(|on| faults.take_all(date_from_wire(on, "on")));
     let name = faults
-        .take("name", UnitName::optional_typed(&request.name))
+        .take("name", UnitName::optional(&request.name))
         .flatten();
     faults.none(())?;
     let reading = service
@@ -160,10 +160,10 @@ struct Written {
 impl Written {
     fn read(written: &WrittenPlace, path: &str, faults: &mut Faults) -> Option<Self> {
         let place = written.place.clone().unwrap_or_default();
-        let place = faults.take_all(place_from_wire_typed(&place, &format!("{path}.place")));
+        let place = faults.take_all(place_from_wire(&place, &format!("{path}.place")));
         let day = written.written.as_ref();
-        let day = day
-            .and_then(|day| faults.take_all(date_from_wire_typed(day, &format!("{path}.written"))));
+        let day =
+            day.and_then(|day| faults.take_all(date_from_wire(day, &format!("{path}.written"))));
         place.map(|place| Self { place, day })
     }
 

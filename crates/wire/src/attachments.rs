@@ -25,7 +25,7 @@ pub fn object_name(id: AttachmentId) -> String {
 pub(crate) fn read_attach(attach: &v1::AttachScan) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let upload = gather.value("upload", Upload::parse(&attach.upload));
-    let note = gather.optional("description", &attach.description, Reason::new_typed);
+    let note = gather.optional("description", &attach.description, Reason::new);
     finish(
         gather,
         &attach.pin,
@@ -37,7 +37,7 @@ pub(crate) fn read_attach(attach: &v1::AttachScan) -> Result<Command, Vec<Fault>
 pub(crate) fn read_withdraw(withdraw: &v1::WithdrawScan) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let id = gather.value("id", AttachmentId::parse(&withdraw.id));
-    let note = gather.value("reason", Reason::new_typed(&withdraw.reason));
+    let note = gather.value("reason", Reason::new(&withdraw.reason));
     finish(
         gather,
         &withdraw.pin,
@@ -52,7 +52,7 @@ fn finish(
     step: Option<AttachmentStep>,
     note: Option<Reason>,
 ) -> Result<Command, Vec<Fault>> {
-    let whose = gather.value("pin", PersonRef::parse_typed(pin));
+    let whose = gather.value("pin", PersonRef::parse(pin));
     let (whose, step) = gather.finish(whose.zip(step))?;
     let command = AttachmentCommand { whose, step, note };
     Ok(Command::Attachment(Box::new(command)))

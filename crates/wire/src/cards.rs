@@ -62,7 +62,7 @@ pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fau
         round: message.round,
         images: BTreeMap::new(),
         missing: BTreeMap::new(),
-        features: gather.optional("features", &message.features, Text::new_typed),
+        features: gather.optional("features", &message.features, Text::new),
     };
     let mut seen = BTreeSet::new();
     for image in &message.images {
@@ -84,7 +84,7 @@ pub(crate) fn read_capture(message: &v1::CardCapture) -> Result<Capture, Vec<Fau
             capture.images.extend(hash.map(|hash| (position, hash)));
         }
     }
-    for fault in capture.faults_typed(false) {
+    for fault in capture.faults(false) {
         gather.add(&fault.field, fault.reason);
     }
     gather.finish(Some(capture))
@@ -173,20 +173,20 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fau
         Some(Card {
             id: CardId(card.card),
             person: PersonId(card.person_id),
-            pin: gather.value("pin", Pin::parse_typed(&card.pin))?,
+            pin: gather.value("pin", Pin::parse(&card.pin))?,
             version: VersionNumber(card.version),
             state: gather.code("state", card.state, CardState::from_code)?,
             cause: gather.maybe_code("cause", card.cause, CardCause::from_code),
             ground: gather.code("ground", card.ground, CardGround::from_code)?,
-            office: gather.value("office", Office::new_typed(&card.office))?,
-            area: gather.optional("area", &card.area, AreaCode::parse_typed),
-            province: gather.optional("province", &card.province, ProvinceCode::new_typed),
+            office: gather.value("office", Office::new(&card.office))?,
+            area: gather.optional("area", &card.area, AreaCode::parse),
+            province: gather.optional("province", &card.province, ProvinceCode::new),
             applied: gather.required("applied", card.applied.as_ref(), read_date)?,
             due: gather.required("due", card.due.as_ref(), read_date)?,
             previous: given(card.previous).map(CardId),
             replaces: given(card.replaces).map(CardId),
             capture: gather.maybe("capture", card.capture.as_ref(), read_capture),
-            captured_by: gather.optional("captured_by", &card.captured_by, Principal::new_typed),
+            captured_by: gather.optional("captured_by", &card.captured_by, Principal::new),
             approval: issued.map(|issued| Approval {
                 issued,
                 expires,
@@ -260,7 +260,7 @@ pub(crate) fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFi
         }),
         score_milli: finding.score_milli,
         round: finding.round,
-        officer: gather.optional("officer", &finding.officer, Principal::new_typed),
+        officer: gather.optional("officer", &finding.officer, Principal::new),
         decision: gather.maybe_code("decision", finding.decision, ReviewDecision::from_code),
     });
     gather.finish(finding)

@@ -13,14 +13,14 @@ mod void;
 
 use std::num::NonZeroU64;
 
-use banyan_domain::internal::{Fault, FaultReason, Release, reasons};
+use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_domain::moves::MoveAnswer;
 use banyan_domain::{
     Actor, AllotPin, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson,
-    DuplicateStep, EndLink, Envelope, Ethnicity, FieldFault, Fingerprint, IdempotencyKey, ImportId,
-    LegalBasis, LinkEnding, LinkPersons, NodeId, Numbering, Office, PersonId, PersonRef, Pin,
-    Principal, Reason, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson,
-    RelationshipKind, RevertStep, Role, Sex, Text, VersionNumber, VoidStep,
+    DuplicateStep, EndLink, Envelope, Ethnicity, Fingerprint, IdempotencyKey, ImportId, LegalBasis,
+    LinkEnding, LinkPersons, NodeId, Numbering, Office, PersonId, PersonRef, Pin, Principal,
+    Reason, RecordDeath, ReestablishPin, RegisterBirth, RegisterPerson, RelationshipKind,
+    RevertStep, Role, Sex, Text, VersionNumber, VoidStep,
 };
 use bytes::Bytes;
 use prost::Message;
@@ -59,7 +59,7 @@ pub fn fingerprint(command: &v1::Command) -> Fingerprint {
 ///
 /// # Errors
 /// The key is not 16 bytes, or not a UUID of version 4 or 7.
-pub fn key_from_wire(bytes: &[u8]) -> Result<IdempotencyKey, FieldFault> {
+pub fn key_from_wire(bytes: &[u8]) -> Result<IdempotencyKey, Fault> {
     IdempotencyKey::parse_any(bytes).map_err(|fault| fault.at("idempotency_key"))
 }
 
@@ -67,14 +67,9 @@ pub fn key_from_wire(bytes: &[u8]) -> Result<IdempotencyKey, FieldFault> {
 ///
 /// # Errors
 /// Every fault, each with its dotted path; `kind` where no command is set.
-pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command), Vec<FieldFault>> {
-    command_from_wire_typed(command).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn command_from_wire_typed(command: &v1::Command) -> Result<(CommandHead, Command), Faults> {
+pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command), Faults> {
     let mut gather = Gather::default();
-    let office = gather.value("office", Office::new_typed(&command.office));
+    let office = gather.value("office", Office::new(&command.office));
     let legal_basis = gather.code("legal_basis", command.legal_basis, LegalBasis::from_code);
     // Members at feature level 1 cannot decode this basis, so it must not reach their log.
     if legal_basis == Some(LegalBasis::IdentityCard)
@@ -167,7 +162,7 @@ pub fn command_from_wire_typed(command: &v1::Command) -> Result<(CommandHead, Co
 fn read_register_person(register: &v1::RegisterPerson) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let data = gather.required("data", register.data.as_ref(), read_person_data);
-    let pin = gather.optional("pin", &register.pin, Pin::parse_typed);
+    let pin = gather.optional("pin", &register.pin, Pin::parse);
     if register.pin_later && !register.pin.is_empty() {
         gather.add("pin_later", reasons::PIN_AND_LATER);
     }
@@ -200,7 +195,7 @@ fn read_register_birth(register: &v1::RegisterBirth) -> Result<Command, Faults> 
     let birth_place = read_place_or_none(&mut gather, "birth_place", register.birth_place.as_ref());
     let native_place =
         read_place_or_none(&mut gather, "native_place", register.native_place.as_ref());
-    let ethnicity = gather.optional("ethnicity", &register.ethnicity, Ethnicity::new_typed);
+    let ethnicity = gather.optional("ethnicity", &register.ethnicity, Ethnicity::new);
     let nationalities = read_nationalities(&mut gather, &register.nationalities);
     let father = gather.maybe("father", register.father.as_ref(), read_related);
     let mother = gather.maybe("mother", register.mother.as_ref(), read_related);
@@ -209,7 +204,7 @@ fn read_register_birth(register: &v1::RegisterBirth) -> Result<Command, Faults> 
         register.legal_representative.as_ref(),
         read_related,
     );
-    let pin = gather.optional("pin", &register.pin, Pin::parse_typed);
+    let pin = gather.optional("pin", &register.pin, Pin::parse);
     let whole = move || {
         let birth = Box::new(RegisterBirth {
             name: name?,
@@ -234,13 +229,13 @@ fn read_register_birth(register: &v1::RegisterBirth) -> Result<Command, Faults> 
 
 fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let whose = gather.value("pin", PersonRef::parse_typed(&correct.pin));
+    let whose = gather.value("pin", PersonRef::parse(&correct.pin));
     if correct.expected_version == 0 {
         gather.missing("expected_version");
     }
     let since = gather.maybe("since", correct.since.as_ref(), read_date);
     let data = gather.required("data", correct.data.as_ref(), read_person_data);
-    let reason = gather.value("reason", Text::new_typed(&correct.reason));
+    let reason = gather.value("reason", Text::new(&correct.reason));
     let expected_version = VersionNumber(correct.expected_version);
     let whole = move || {
         Some(Command::CorrectPerson(Box::new(CorrectPerson {
@@ -256,7 +251,7 @@ fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
 
 fn read_record_death(record: &v1::RecordDeath) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let whose = gather.value("pin", PersonRef::parse_typed(&record.pin));
+    let whose = gather.value("pin", PersonRef::parse(&record.pin));
     let death = gather.required("death", record.death.as_ref(), read_death);
     let whole = move || {
         Some(Command::RecordDeath(Box::new(RecordDeath {
@@ -268,7 +263,7 @@ fn read_record_death(record: &v1::RecordDeath) -> Result<Command, Faults> {
 }
 
 fn read_annul_death(annul: &v1::AnnulDeath) -> Result<Command, Faults> {
-    let whose = PersonRef::parse_typed(&annul.pin);
+    let whose = PersonRef::parse(&annul.pin);
     let read = read_decision(whose, annul.expected_version, &annul.reason);
     read.map(|(whose, expected_version, reason)| {
         Command::AnnulDeath(Box::new(AnnulDeath {
@@ -289,10 +284,7 @@ fn read_allot_pin(allot: &v1::AllotPin) -> Result<Command, Faults> {
 }
 
 fn read_reestablish_pin(reestablish: &v1::ReestablishPin) -> Result<Command, Faults> {
-    let (pin, version) = (
-        Pin::parse_typed(&reestablish.pin),
-        reestablish.expected_version,
-    );
+    let (pin, version) = (Pin::parse(&reestablish.pin), reestablish.expected_version);
     let read = read_decision(pin, version, &reestablish.reason);
     read.map(|(pin, expected_version, reason)| {
         Command::ReestablishPin(Box::new(ReestablishPin {
@@ -314,7 +306,7 @@ fn read_decision<T>(
     if version == 0 {
         gather.missing("expected_version");
     }
-    let reason = gather.value("reason", Text::new_typed(reason));
+    let reason = gather.value("reason", Text::new(reason));
     gather.finish(
         whose
             .zip(reason)
@@ -324,8 +316,8 @@ fn read_decision<T>(
 
 fn read_link(bond: RelationshipKind, link: &v1::LinkPersons) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&link.pin));
-    let other = gather.value("other_pin", Pin::parse_typed(&link.other_pin));
+    let pin = gather.value("pin", Pin::parse(&link.pin));
+    let other = gather.value("other_pin", Pin::parse(&link.other_pin));
     let date = gather.required("date", link.date.as_ref(), read_date);
     let place = read_place_or_none(&mut gather, "place", link.place.as_ref());
     let whole = move || {
@@ -344,8 +336,8 @@ fn read_link(bond: RelationshipKind, link: &v1::LinkPersons) -> Result<Command, 
 
 fn read_end(bond: RelationshipKind, end: &v1::EndLink) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&end.pin));
-    let other = gather.value("other_pin", Pin::parse_typed(&end.other_pin));
+    let pin = gather.value("pin", Pin::parse(&end.pin));
+    let other = gather.value("other_pin", Pin::parse(&end.other_pin));
     let how = gather.code("how", end.how, LinkEnding::from_code);
     let how = how.filter(|how| {
         let fits = bond.ends_by(*how);
@@ -504,7 +496,7 @@ fn kind_to_wire(command: &Command) -> Kind {
 ///
 /// # Errors
 /// Every fault. The log holds only what was read once before, so a fault here means damage or a newer version.
-pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<FieldFault>> {
+pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fault>> {
     let mut gather = Gather::default();
     if envelope.command_version != COMMAND_VERSION {
         let text = format!(
@@ -516,7 +508,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fi
     let actor = gather.required("actor", envelope.actor.as_ref(), read_actor);
     let key = gather.nested(
         "",
-        key_from_wire(&envelope.idempotency_key).map_err(|fault| vec![fault.into()]),
+        key_from_wire(&envelope.idempotency_key).map_err(|fault| vec![fault]),
     );
     let fingerprint = Fingerprint::from_slice(&envelope.fingerprint);
     if fingerprint.is_none() {
@@ -525,11 +517,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fi
             format!("must be 16 bytes, got {}", envelope.fingerprint.len()),
         );
     }
-    let command = gather.required(
-        "command",
-        envelope.command.as_ref(),
-        command_from_wire_typed,
-    );
+    let command = gather.required("command", envelope.command.as_ref(), command_from_wire);
     let command = match (command, &envelope.queued) {
         (Some((head, command)), Some(it)) => {
             Some(head).zip(gather.nested("queued", queued::read(it, command)))
@@ -548,7 +536,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fi
             command: command.imported_by(NonZeroU64::new(envelope.import_id).map(ImportId)),
         })
     };
-    gather.finish(whole()).map_err(Release::release)
+    gather.finish(whole())
 }
 
 /// An envelope for the log.
@@ -584,8 +572,8 @@ pub fn actor_to_wire(actor: &Actor) -> internal_v1::Actor {
 
 pub(crate) fn read_actor(actor: &internal_v1::Actor) -> Result<Actor, Faults> {
     let mut gather = Gather::default();
-    let principal = gather.value("principal", Principal::new_typed(&actor.principal));
-    let role = gather.value("role", Role::parse_typed(&actor.role, &actor.area));
+    let principal = gather.value("principal", Principal::new(&actor.principal));
+    let role = gather.value("role", Role::parse(&actor.role, &actor.area));
     let (admitted_by, how) = (NodeId(actor.admitted_by), authentication_of(actor));
     let whole = move || {
         Some(

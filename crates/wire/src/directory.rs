@@ -8,8 +8,8 @@ use banyan_domain::directory::{
     Entry, EntryId, EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Terms,
     Title,
 };
-use banyan_domain::internal::{Fault, FaultReason, Release, reasons};
-use banyan_domain::{Actor, Command, Office, Pin, Reason, Role, ValueFault, VersionNumber};
+use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::{Actor, Command, Office, Pin, Reason, Role, VersionNumber};
 
 use crate::gather::Gather;
 use crate::identity::principal_of;
@@ -26,12 +26,7 @@ const LISTING_DAYS_MAX: u32 = 36_500;
 ///
 /// # Errors
 /// It could not be the principal of a certificate.
-pub fn entry_id(text: &str) -> Result<EntryId, ValueFault> {
-    entry_id_typed(text).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn entry_id_typed(text: &str) -> Result<EntryId, FaultReason> {
+pub fn entry_id(text: &str) -> Result<EntryId, FaultReason> {
     principal_of(text).map_err(|_| reasons::ACCOUNT_ID)
 }
 
@@ -66,7 +61,7 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     if entry.purpose.is_none() && terms != Terms::default() {
         gather.add("", reasons::PURPOSES_ONLY);
     }
-    terms.office = gather.optional("office", &given.office, Office::new_typed);
+    terms.office = gather.optional("office", &given.office, Office::new);
     if entry.officer.is_none() && terms.office.is_some() {
         gather.add("office", reasons::OFFICERS_ONLY);
     }
@@ -98,7 +93,7 @@ fn officer_to_wire(officer: &Officer) -> v1::Officer {
 
 pub(crate) fn read_entry(entry: &v1::DirectoryEntry) -> Result<Entry, Faults> {
     let mut gather = Gather::default();
-    let id = gather.value("id", entry_id_typed(&entry.id));
+    let id = gather.value("id", entry_id(&entry.id));
     if entry.officer.is_some() && entry.id.starts_with(Actor::CITIZEN_PREFIX) {
         gather.add("id", reasons::ID_RESERVED);
     }
@@ -135,25 +130,20 @@ pub(crate) fn read_set<T: Ord>(
 
 fn read_organisation(organisation: &v1::Organisation) -> Result<Details, Faults> {
     let mut gather = Gather::default();
-    let title = gather.value("title", Title::new_typed(&organisation.title));
-    let purposes = read_set(
-        &mut gather,
-        "purposes",
-        &organisation.purposes,
-        entry_id_typed,
-    );
+    let title = gather.value("title", Title::new(&organisation.title));
+    let purposes = read_set(&mut gather, "purposes", &organisation.purposes, entry_id);
     let title = gather.finish(title)?;
     Ok(Details::Organisation(Organisation { title, purposes }))
 }
 
 pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
     let mut gather = Gather::default();
-    let organisation = gather.value("organisation", entry_id_typed(&officer.organisation));
-    let role = gather.value("role", Role::parse_typed(&officer.role, &officer.area));
+    let organisation = gather.value("organisation", entry_id(&officer.organisation));
+    let role = gather.value("role", Role::parse(&officer.role, &officer.area));
     if matches!(role, Some(Role::Operator | Role::Citizen)) {
         gather.add("role", reasons::ROLE_UNLISTED);
     }
-    let subject = gather.optional("subject", &officer.subject, Subject::new_typed);
+    let subject = gather.optional("subject", &officer.subject, Subject::new);
     let (organisation, role) = gather.finish(organisation.zip(role))?;
     Ok(Officer {
         organisation,
@@ -164,19 +154,19 @@ pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
 
 fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
     let mut gather = Gather::default();
-    let title = gather.value("title", Title::new_typed(&purpose.title));
-    let legal_basis = gather.value("legal_basis", Title::new_typed(&purpose.legal_basis));
+    let title = gather.value("title", Title::new(&purpose.title));
+    let legal_basis = gather.value("legal_basis", Title::new(&purpose.legal_basis));
     let released = read_set(
         &mut gather,
         "released",
         &purpose.released,
-        SharedField::parse_typed,
+        SharedField::parse,
     );
     let verified = read_set(
         &mut gather,
         "verified",
         &purpose.verified,
-        SharedField::parse_typed,
+        SharedField::parse,
     );
     if !released.is_disjoint(&verified) {
         gather.add("verified", reasons::RELEASED_AND_VERIFIED);
@@ -281,7 +271,7 @@ pub(crate) fn read_search(bytes: &[u8]) -> Result<Hash, Faults> {
 pub(crate) fn read_approval(command: &v1::SearchApproval) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let search = gather.nested("", read_search(&command.search));
-    let officer = gather.optional("officer", &command.officer, entry_id_typed);
+    let officer = gather.optional("officer", &command.officer, entry_id);
     let search = gather.finish(search)?;
     Ok(Command::Approval(Box::new(ApprovalCommand {
         search,
@@ -310,8 +300,8 @@ pub(crate) fn read_resolution(resolve: &v1::ResolveCorrection) -> Result<Command
 
 fn read_step(pin: &str, field: &str, text: &str, step: CorrectionStep) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(pin));
-    let text = gather.value(field, Reason::new_typed(text));
+    let pin = gather.value("pin", Pin::parse(pin));
+    let text = gather.value(field, Reason::new(text));
     let (pin, text) = gather.finish(pin.zip(text))?;
     let command = CorrectionCommand { pin, text, step };
     Ok(Command::CorrectionRequest(Box::new(command)))

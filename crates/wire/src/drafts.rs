@@ -4,7 +4,7 @@ use banyan_domain::drafts::{CONTENT_BYTES_MAX, Draft, DraftKind, ReservePin};
 use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::{Command, Pin, Sex, VersionNumber};
 
-use crate::directory::entry_id_typed;
+use crate::directory::entry_id;
 use crate::gather::Gather;
 use crate::person::{
     birth_date_to_wire, pin_to_wire, place_to_wire, read_birth_date, read_place_or_none,
@@ -14,8 +14,8 @@ use crate::v1;
 pub(crate) fn read_draft(draft: &v1::Draft) -> Result<Draft, Vec<Fault>> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", draft.kind, DraftKind::from_code);
-    let id = gather.value("id", entry_id_typed(&draft.id));
-    let pin = gather.optional("pin", &draft.pin, Pin::parse_typed);
+    let id = gather.value("id", entry_id(&draft.id));
+    let pin = gather.optional("pin", &draft.pin, Pin::parse);
     if draft.content.len() > CONTENT_BYTES_MAX {
         gather.add(
             "content",
@@ -48,7 +48,7 @@ pub fn draft_to_wire(draft: &Draft) -> v1::Draft {
 
 pub(crate) fn read_reservation(command: &v1::ReservePin) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
-    let id = gather.value("id", entry_id_typed(&command.id));
+    let id = gather.value("id", entry_id(&command.id));
     let birth_date = gather.required("birth_date", command.birth_date.as_ref(), read_birth_date);
     let sex = gather.code("sex", command.sex, Sex::from_code);
     let place = read_place_or_none(

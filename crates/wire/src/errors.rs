@@ -15,7 +15,6 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use banyan_domain::FieldFault;
 use banyan_domain::internal::Fault;
 use prost::Message;
 use prost_types::Any;
@@ -100,19 +99,10 @@ impl ErrorDetail {
 
     /// [`Code::InvalidFields`] with the faults of the request: the first 40, and how many more there are.
     #[must_use]
-    pub fn invalid_fields(faults: &[FieldFault]) -> Self {
-        Self::of_faults(&Vec::from_iter(faults.iter().cloned().map(Fault::from)))
-    }
-
-    /// [`Self::invalid_fields`] for faults that have their reasons.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn of_faults(faults: &[Fault]) -> Self {
+    pub fn invalid_fields(faults: &[Fault]) -> Self {
         let message = match faults {
-            [only] => format!("{}: {}", only.field, only.reason),
-            [first, rest @ ..] => {
-                format!("{}: {}; and {} more", first.field, first.reason, rest.len())
-            }
+            [only] => only.to_string(),
+            [first, rest @ ..] => format!("{first}; and {} more", rest.len()),
             [] => String::from("the request has invalid fields"),
         };
         let told = &faults[..faults.len().min(FAULTS_TOLD_MAX)];
@@ -160,14 +150,9 @@ impl ErrorDetail {
     }
 }
 
-/// Faults of a request as the wire carries them.
+/// A fault of a request as the wire carries it.
 #[must_use]
-pub fn faults_to_wire(faults: &[FieldFault]) -> Vec<v1::FieldFault> {
-    let typed = faults.iter().cloned().map(Fault::from);
-    typed.map(|fault| fault_to_wire(&fault)).collect()
-}
-
-fn fault_to_wire(fault: &Fault) -> v1::FieldFault {
+pub fn fault_to_wire(fault: &Fault) -> v1::FieldFault {
     v1::FieldFault {
         field: fault.field.clone(),
         message: fault.reason.to_string(),

@@ -18,7 +18,7 @@ const ANYWHERE: &str = "all";
 
 pub(crate) fn read_grant(grant: &v1::FeedGrant) -> Result<FeedGrant, Vec<Fault>> {
     let mut gather = Gather::default();
-    let kinds = read_set(&mut gather, "kinds", &grant.kinds, EventKind::parse_typed);
+    let kinds = read_set(&mut gather, "kinds", &grant.kinds, EventKind::parse);
     if grant.kinds.is_empty() {
         gather.add("kinds", reasons::EVENT_KINDS);
     }

@@ -23,19 +23,19 @@ pub fn row_of(command: &v1::Command) -> Option<&v1::ListRow> {
 /// Every fault, each with its path.
 pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     let mut gather = Gather::default();
-    let assumed = row.assumed.iter().map(|it| PersonField::parse_typed(it));
+    let assumed = row.assumed.iter().map(|it| PersonField::parse(it));
     let assumed = gather.value(
         "row.assumed",
         assumed.collect::<Result<Vec<_>, FaultReason>>(),
     );
     let born = row.head_birth_date.and_then(|it| {
-        let born = BirthDate::from_parts_typed(it.year, it.month, it.day);
+        let born = BirthDate::from_parts(it.year, it.month, it.day);
         gather.value("row.head_birth_date", born)
     });
     let repeats = gather.maybe_code("row.repeats", row.repeats, RowKey::from_code);
     let update = row
         .update
-        .then(|| gather.value("row.reason", Text::new_typed(&row.reason)));
+        .then(|| gather.value("row.reason", Text::new(&row.reason)));
     let rival = |it: &v1::RivalRow| {
         let born = it.birth_date?;
         let born = BirthDate::from_parts(born.year, born.month, born.day).ok()?;

@@ -29,13 +29,13 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
     }
     let date = gather.required("date", request.date.as_ref(), read_date);
     let until = gather.maybe("until", request.until.as_ref(), read_date);
-    gather.nested("", TemporaryStay::new_typed(Place::default(), date, until));
+    gather.nested("", TemporaryStay::new(Place::default(), date, until));
     let joins = !request.other_pin.is_empty();
     let destination = if joins {
         if request.place.is_some() || request.until.is_some() {
             gather.add("other_pin", reasons::DESTINATION);
         }
-        let host = gather.value("other_pin", Pin::parse_typed(&request.other_pin));
+        let host = gather.value("other_pin", Pin::parse(&request.other_pin));
         host.map(Destination::HouseholdOf)
     } else {
         let place = gather.required("place", request.place.as_ref(), read_place);
@@ -60,7 +60,7 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
 
 fn read_member(member: &v1::Newcomer, is_head: bool) -> Result<NewMember, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&member.pin));
+    let pin = gather.value("pin", Pin::parse(&member.pin));
     let to_head = if is_head {
         if member.relation > 0 && member.relation != Relation::Head.code() {
             gather.add("relation", reasons::MOVER_RELATION);
@@ -99,13 +99,13 @@ pub(crate) fn request_to_wire(request: &RequestMove) -> v1::RequestMove {
 
 pub(crate) fn read_answer(answer: MoveAnswer, given: &v1::AnswerMove) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&given.pin));
+    let pin = gather.value("pin", Pin::parse(&given.pin));
     if given.number == 0 {
         gather.missing("number");
     }
     let reason = match answer {
-        MoveAnswer::Confirm => gather.optional("reason", &given.reason, Reason::new_typed),
-        _ => gather.value("reason", Reason::new_typed(&given.reason)),
+        MoveAnswer::Confirm => gather.optional("reason", &given.reason, Reason::new),
+        _ => gather.value("reason", Reason::new(&given.reason)),
     };
     Ok(Command::AnswerMove(Box::new(AnswerMove {
         number: given.number,
@@ -173,7 +173,7 @@ pub(crate) fn to_stored(request: &Move) -> StoredMove {
 pub(crate) fn from_stored(stored: StoredMove) -> Result<Move, Faults> {
     let (mut gather, it) = (Gather::default(), stored.request.unwrap_or_default());
     let place = read_place_or_none(&mut gather, "place", it.place.as_ref());
-    let reason = gather.optional("reason", &it.reason, Reason::new_typed);
+    let reason = gather.optional("reason", &it.reason, Reason::new);
     let state = gather.code("state", it.state, MoveState::from_code);
     Ok(Move {
         number: it.number,
@@ -202,8 +202,8 @@ fn read_mover(mover: &v1::Mover) -> Result<Mover, Faults> {
 
 fn read_stamp(stamp: &v1::MoveStamp) -> Result<Stamp, Faults> {
     let mut gather = Gather::default();
-    let principal = gather.optional("principal", &stamp.principal, Principal::new_typed);
-    let office = gather.optional("office", &stamp.office, Office::new_typed);
+    let principal = gather.optional("principal", &stamp.principal, Principal::new);
+    let office = gather.optional("office", &stamp.office, Office::new);
     gather.finish(Some(Stamp {
         time: Timestamp(stamp.time_ms),
         by: principal.zip(office),

@@ -9,13 +9,12 @@ pub(crate) mod revision;
 mod slot;
 mod write;
 
-use banyan_domain::internal::{Fault, Release, reasons};
+use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::limits::NATIONALITIES_MAX;
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
-    DocumentKind, DocumentNumber, FieldFault, Household, Nationalities, PersonData, PersonName,
-    Pin, Place, ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text,
-    WardCode,
+    DocumentKind, DocumentNumber, Household, Nationalities, PersonData, PersonName, Pin, Place,
+    ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text, WardCode,
 };
 
 pub(crate) use data::read_person_data;
@@ -40,18 +39,7 @@ type Faults = Vec<Fault>;
 ///
 /// # Errors
 /// Every fault, each with its dotted path.
-pub fn person_data_from_wire(
-    data: &v1::PersonData,
-    path: &str,
-) -> Result<PersonData, Vec<FieldFault>> {
-    person_data_from_wire_typed(data, path).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn person_data_from_wire_typed(
-    data: &v1::PersonData,
-    path: &str,
-) -> Result<PersonData, Faults> {
+pub fn person_data_from_wire(data: &v1::PersonData, path: &str) -> Result<PersonData, Faults> {
     at_path(path, read_person_data(data))
 }
 
@@ -59,12 +47,7 @@ pub fn person_data_from_wire_typed(
 ///
 /// # Errors
 /// Every fault, each with its dotted path.
-pub fn name_from_wire(name: &v1::PersonName, path: &str) -> Result<PersonName, Vec<FieldFault>> {
-    name_from_wire_typed(name, path).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn name_from_wire_typed(name: &v1::PersonName, path: &str) -> Result<PersonName, Faults> {
+pub fn name_from_wire(name: &v1::PersonName, path: &str) -> Result<PersonName, Faults> {
     at_path(path, read_name(name))
 }
 
@@ -72,12 +55,7 @@ pub fn name_from_wire_typed(name: &v1::PersonName, path: &str) -> Result<PersonN
 ///
 /// # Errors
 /// The fault with the path of `year`, `month` or `day`.
-pub fn birth_date_from_wire(date: &v1::Date, path: &str) -> Result<BirthDate, Vec<FieldFault>> {
-    birth_date_from_wire_typed(date, path).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn birth_date_from_wire_typed(date: &v1::Date, path: &str) -> Result<BirthDate, Faults> {
+pub fn birth_date_from_wire(date: &v1::Date, path: &str) -> Result<BirthDate, Faults> {
     at_path(path, read_birth_date(date))
 }
 
@@ -85,12 +63,7 @@ pub fn birth_date_from_wire_typed(date: &v1::Date, path: &str) -> Result<BirthDa
 ///
 /// # Errors
 /// The fault with the path of `year`, `month` or `day`.
-pub fn date_from_wire(date: &v1::Date, path: &str) -> Result<CalendarDate, Vec<FieldFault>> {
-    date_from_wire_typed(date, path).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn date_from_wire_typed(date: &v1::Date, path: &str) -> Result<CalendarDate, Faults> {
+pub fn date_from_wire(date: &v1::Date, path: &str) -> Result<CalendarDate, Faults> {
     at_path(path, read_date(date))
 }
 
@@ -98,12 +71,7 @@ pub fn date_from_wire_typed(date: &v1::Date, path: &str) -> Result<CalendarDate,
 ///
 /// # Errors
 /// Every fault, each with its dotted path.
-pub fn place_from_wire(place: &v1::Place, path: &str) -> Result<Place, Vec<FieldFault>> {
-    place_from_wire_typed(place, path).map_err(Release::release)
-}
-
-#[doc(hidden)]
-pub fn place_from_wire_typed(place: &v1::Place, path: &str) -> Result<Place, Faults> {
+pub fn place_from_wire(place: &v1::Place, path: &str) -> Result<Place, Faults> {
     at_path(path, read_place(place))
 }
 
@@ -111,16 +79,16 @@ pub fn place_from_wire_typed(place: &v1::Place, path: &str) -> Result<Place, Fau
 ///
 /// # Errors
 /// Every fault, each with its dotted path.
-pub fn death_from_wire(death: &v1::Death, path: &str) -> Result<Death, Vec<FieldFault>> {
-    at_path(path, read_death(death)).map_err(Release::release)
+pub fn death_from_wire(death: &v1::Death, path: &str) -> Result<Death, Vec<Fault>> {
+    at_path(path, read_death(death))
 }
 
 pub(crate) fn read_name(name: &v1::PersonName) -> Result<PersonName, Faults> {
-    PersonName::new_typed(&name.family, &name.middle, &name.given)
+    PersonName::new(&name.family, &name.middle, &name.given)
 }
 
 pub(crate) fn read_birth_date(date: &v1::Date) -> Result<BirthDate, Faults> {
-    BirthDate::from_parts_typed(date.year, date.month, date.day)
+    BirthDate::from_parts(date.year, date.month, date.day)
         .map_err(|fault| vec![fault.at(faulty_part(date))])
 }
 
@@ -146,13 +114,13 @@ fn faulty_part(date: &v1::Date) -> &'static str {
 pub(crate) fn read_place(place: &v1::Place) -> Result<Place, Faults> {
     let mut gather = Gather::default();
     let read = Place {
-        province: gather.optional("province", &place.province, ProvinceCode::new_typed),
-        district: gather.optional("district", &place.district, DistrictCode::new_typed),
-        ward: gather.optional("ward", &place.ward, WardCode::new_typed),
+        province: gather.optional("province", &place.province, ProvinceCode::new),
+        district: gather.optional("district", &place.district, DistrictCode::new),
+        ward: gather.optional("ward", &place.ward, WardCode::new),
         detail: gather
-            .value("detail", Text::optional_typed(&place.detail))
+            .value("detail", Text::optional(&place.detail))
             .flatten(),
-        country: gather.optional("country", &place.country, CountryCode::new_typed),
+        country: gather.optional("country", &place.country, CountryCode::new),
     };
     gather.finish(Some(read))
 }
@@ -177,7 +145,7 @@ pub(crate) fn read_nationalities(gather: &mut Gather, codes: &[String]) -> Optio
     }
     let mut read = Vec::with_capacity(codes.len());
     for (place, code) in codes.iter().enumerate() {
-        match CountryCode::new_typed(code) {
+        match CountryCode::new(code) {
             Ok(code) => read.push(code),
             Err(fault) => gather.add(&format!("nationalities[{place}]"), fault),
         }
@@ -185,15 +153,15 @@ pub(crate) fn read_nationalities(gather: &mut Gather, codes: &[String]) -> Optio
     if read.len() < codes.len() {
         return None;
     }
-    gather.value("nationalities", Nationalities::new_typed(read))
+    gather.value("nationalities", Nationalities::new(read))
 }
 
 pub(crate) fn read_related(related: &v1::RelatedPerson) -> Result<RelatedPerson, Faults> {
     let mut gather = Gather::default();
     let name = gather.required("name", related.name.as_ref(), read_name);
-    let pin = gather.optional("pin", &related.pin, Pin::parse_typed);
-    let cmnd = gather.optional("cmnd", &related.cmnd, Cmnd::parse_typed);
-    let nationality = gather.optional("nationality", &related.nationality, CountryCode::new_typed);
+    let pin = gather.optional("pin", &related.pin, Pin::parse);
+    let cmnd = gather.optional("cmnd", &related.cmnd, Cmnd::parse);
+    let nationality = gather.optional("nationality", &related.nationality, CountryCode::new);
     gather.finish(name.map(|name| RelatedPerson {
         name,
         pin,
@@ -205,14 +173,11 @@ pub(crate) fn read_related(related: &v1::RelatedPerson) -> Result<RelatedPerson,
 fn read_household(household: &v1::Household) -> Result<Household, Faults> {
     let mut gather = Gather::default();
     let number = gather
-        .value("number", Text::optional_typed(&household.number))
+        .value("number", Text::optional(&household.number))
         .flatten();
     let relation = gather.code("relation", household.relation, Relation::from_code);
     let relation_text = gather
-        .value(
-            "relation_text",
-            Text::optional_typed(&household.relation_text),
-        )
+        .value("relation_text", Text::optional(&household.relation_text))
         .flatten();
     let head = gather.maybe("head", household.head.as_ref(), read_related);
     let bound = banyan_domain::limits::HOUSEHOLD_MEMBERS_MAX;
@@ -237,7 +202,7 @@ fn read_household(household: &v1::Household) -> Result<Household, Faults> {
     let built = match relation {
         Some(relation) if head_is_whole => gather.nested(
             "",
-            Household::new_typed(number, relation, relation_text, head, members),
+            Household::new(number, relation, relation_text, head, members),
         ),
         _ => None,
     };
@@ -250,7 +215,7 @@ pub(crate) fn read_stay(stay: &v1::TemporaryStay) -> Result<TemporaryStay, Fault
     let from = gather.maybe("from", stay.from.as_ref(), read_date);
     let until = gather.maybe("until", stay.until.as_ref(), read_date);
     let absence = gather.maybe_code("absence", stay.absence, AbsenceCase::from_code);
-    let built = gather.nested("", TemporaryStay::new_typed(place, from, until));
+    let built = gather.nested("", TemporaryStay::new(place, from, until));
     gather.finish(built.map(|stay| match absence {
         Some(case) => stay.declared_as(case),
         None => stay,
@@ -275,7 +240,7 @@ pub(crate) fn read_death(death: &v1::Death) -> Result<Death, Faults> {
 pub(crate) fn read_document(document: &v1::SourceDocument) -> Result<SourceDocument, Faults> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", document.kind, DocumentKind::from_code);
-    let number = gather.value("number", DocumentNumber::new_typed(&document.number));
+    let number = gather.value("number", DocumentNumber::new(&document.number));
     let issued = gather.maybe("issued", document.issued.as_ref(), read_date);
     let whole = move || {
         Some(SourceDocument {

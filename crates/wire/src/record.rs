@@ -27,11 +27,11 @@ mod transcode;
 
 use std::fmt;
 
-use banyan_domain::internal::{Fault, Release};
+use banyan_domain::internal::Fault;
 use banyan_domain::{
-    AuditRecord, CommandName, Decision, Event, EventKind, EventSequence, FieldFault, Finding,
-    FindingCode, LegalBasis, NodeId, Office, PersonData, PersonId, PersonVersion, Pin, Position,
-    Principal, Provenance, Reason, Role, Timestamp, VersionNumber,
+    AuditRecord, CommandName, Decision, Event, EventKind, EventSequence, Finding, FindingCode,
+    LegalBasis, NodeId, Office, PersonData, PersonId, PersonVersion, Pin, Position, Principal,
+    Provenance, Reason, Role, Timestamp, VersionNumber,
 };
 use bytes::Bytes;
 use prost::Message;
@@ -84,12 +84,12 @@ pub enum DecodeError {
         /// Which record.
         record: &'static str,
         /// The fields at fault.
-        faults: Vec<FieldFault>,
+        faults: Vec<Fault>,
     },
 }
 
 /// The faults on one line.
-fn listed(faults: &[FieldFault]) -> String {
+fn listed(faults: &[Fault]) -> String {
     faults
         .iter()
         .map(ToString::to_string)
@@ -104,10 +104,7 @@ fn decode<M: Message + Default, T>(
     read: impl FnOnce(M) -> Result<T, Vec<Fault>>,
 ) -> Result<T, DecodeError> {
     let message = M::decode(bytes).map_err(|source| DecodeError::Message { record, source })?;
-    read(message).map_err(|faults| DecodeError::Rules {
-        record,
-        faults: faults.release(),
-    })
+    read(message).map_err(|faults| DecodeError::Rules { record, faults })
 }
 
 /// The value of a version. Person and version number stand in the key.
@@ -205,14 +202,14 @@ fn read_version(
     let mut gather = Gather::default();
     let key = gather.nested(
         "",
-        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault.into()]),
+        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault]),
     );
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
     let absent = StoredPerson::default();
     let inner = stored.version.as_ref().unwrap_or(&absent);
-    let pin = gather.optional("pin", &inner.pin, Pin::parse_typed);
+    let pin = gather.optional("pin", &inner.pin, Pin::parse);
     let since = gather.maybe("since", inner.since.as_ref(), read_date);
-    let officer = gather.optional("officer", &inner.officer, Principal::new_typed);
+    let officer = gather.optional("officer", &inner.officer, Principal::new);
     let encoded = (!inner.data.is_empty()).then_some(&inner.data);
     let read_data = |encoded: &Bytes| {
         let message = v1::PersonData::decode(encoded.clone());
@@ -266,7 +263,7 @@ fn read_provenance(
     term: u64,
 ) -> Result<Provenance, Vec<Fault>> {
     let mut gather = Gather::default();
-    let office = gather.value("office", Office::new_typed(&provenance.office));
+    let office = gather.value("office", Office::new(&provenance.office));
     let legal_basis = gather.code("legal_basis", provenance.legal_basis, LegalBasis::from_code);
     let document = gather.required("document", provenance.document.as_ref(), read_document);
     let command = read_label(
@@ -276,7 +273,7 @@ fn read_provenance(
         CommandName::label,
         &provenance.command,
     );
-    let reason = gather.optional("reason", &provenance.reason, Reason::new_typed);
+    let reason = gather.optional("reason", &provenance.reason, Reason::new);
     let whole = move || {
         Some(Provenance {
             time: Timestamp(provenance.time_ms),
@@ -407,7 +404,7 @@ pub fn decode_audit(index: u64, ordinal: u32, bytes: &[u8]) -> Result<AuditRecor
 fn read_audit(index: u64, ordinal: u32, stored: &StoredAudit) -> Result<AuditRecord, Vec<Fault>> {
     let mut gather = Gather::default();
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
-    let office = gather.value("office", Office::new_typed(&stored.office));
+    let office = gather.value("office", Office::new(&stored.office));
     let command = read_label(
         &mut gather,
         "command",
@@ -417,7 +414,7 @@ fn read_audit(index: u64, ordinal: u32, stored: &StoredAudit) -> Result<AuditRec
     );
     let key = gather.nested(
         "",
-        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault.into()]),
+        key_from_wire(&stored.idempotency_key).map_err(|fault| vec![fault]),
     );
     let decision = match stored.decision.as_str() {
         "" => {

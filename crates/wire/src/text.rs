@@ -15,7 +15,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::person::{Slot, slot};
 use crate::v1;
 pub use codes::{CodeList, ETHNICITIES, RELIGIONS, ethnicity_of_1979};
-pub use date::{YEARS, date, date_typed, iso_date};
+pub use date::{YEARS, date, iso_date};
 pub use words::*;
 
 /// The value that a birth registration takes for a field or part of this name, if it is not given.
@@ -29,7 +29,7 @@ pub fn birth_default(name: &str) -> Option<&'static str> {
 ///
 /// # Errors
 /// The text is not in the field's code list.
-pub fn normalise(name: &str, text: &str) -> Result<String, &'static str> {
+pub fn normalise(name: &str, text: &str) -> Result<String, FaultReason> {
     let field = FIELDS.iter().find(|info| info.name == name);
     let mut blank = v1::PersonData::default();
     match (name, field.map(|info| slot(&mut blank, info.field))) {
@@ -78,13 +78,8 @@ pub fn place(text: &str) -> Result<v1::Place, &'static str> {
 /// [`split_name`], with a message for text that is not a name.
 ///
 /// # Errors
-/// A message that describes the notation.
-pub fn name(text: &str) -> Result<v1::PersonName, &'static str> {
-    name_typed(text).map_err(|it| it.template())
-}
-
-#[doc(hidden)]
-pub fn name_typed(text: &str) -> Result<v1::PersonName, FaultReason> {
+/// A reason that describes the notation.
+pub fn name(text: &str) -> Result<v1::PersonName, FaultReason> {
     split_name(text).ok_or(reasons::NAME_NOTATION)
 }
 

@@ -40,7 +40,12 @@ impl Sample {
             file.skip_until(b'\n')?;
             file.read_until(b'\n', &mut lines)?;
         }
-        let mut forms = Reader::open(Cursor::new(lines), Format::Csv)?;
+        let mut forms = Reader::open(
+            Cursor::new(lines),
+            Format::Csv,
+            &Default::default(),
+            &|| false,
+        )?;
         let mut sample = Sample::default();
         while let Some(form) = forms.next_form()? {
             if let Ok(Some(Kind::RegisterPerson(person))) = command_of(form).map(|it| it.kind) {

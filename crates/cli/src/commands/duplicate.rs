@@ -5,7 +5,8 @@ mod scan;
 
 use std::io::BufRead;
 
-use banyan_domain::{PersonField, ValueFault};
+use banyan_domain::PersonField;
+use banyan_domain::internal::FaultReason;
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, Subcommand};
 
@@ -113,7 +114,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     }
 }
 
-fn field(name: &str) -> Result<String, ValueFault> {
+fn field(name: &str) -> Result<String, FaultReason> {
     PersonField::parse(&name.replace('-', "_")).map(|field| field.info().name.to_owned())
 }
 

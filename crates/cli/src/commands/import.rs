@@ -150,6 +150,7 @@ pub(crate) struct Import {
 impl Import {
     fn settings(&self) -> Result<Settings, Failure> {
         let mut settings = Settings::default();
+        settings.table = self.table.options();
         settings.map.clone_from(&self.map);
         settings.supplied.clone_from(&self.set);
         settings.ethnic_codes = self.ethnic_codes;

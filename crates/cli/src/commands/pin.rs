@@ -97,7 +97,8 @@ async fn reestablish(global: &Global, reestablish: &Decision) -> Result<Exit, Fa
 }
 
 fn explain(global: &Global, explain: &Explain) -> Result<Exit, Failure> {
-    let number = Pin::parse(&pin(&explain.pin)?).map_err(|fault| wrong_pin(PIN, &fault.0))?;
+    let number =
+        Pin::parse(&pin(&explain.pin)?).map_err(|fault| wrong_pin(PIN, &fault.to_string()))?;
     let said = number.explain();
     let sex = match said.sex {
         Sex::Male => "male",

@@ -113,7 +113,7 @@ pub(crate) fn check(command: &v1::Command, mut found: Vec<Fault>) -> Result<(), 
             {
                 found.push(Fault {
                     field: fault.field,
-                    message: fault.message,
+                    message: fault.reason.to_string(),
                 });
             }
         }
@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unknown_outcome_ends_with_the_command_and_its_key_and_nothing_that_was_typed() {
+    fn an_unknown_outcome_ends_with_the_command_and_its_key_and_no_typed_value() {
         let key = IdempotencyKey::new(Timestamp(0x0101_0101_0101), [1; 10]);
         let error = CallError::OutcomeUnknown {
             key,

@@ -105,7 +105,7 @@ pub(super) async fn upload(State(console): State<Console>, page: Page, parts: Mu
     let permit = console.parser.acquire_owned().await;
     let reading = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        contain(|| reforms::read_typed(&*file, &Options::default()))
+        contain(|| reforms::read(&*file, &Options::default()))
     });
     let read = reading
         .await

@@ -2,7 +2,7 @@
 
 use banyan_domain::PersonRef;
 use banyan_wire::person::date_from_wire;
-use banyan_wire::text::date_typed;
+use banyan_wire::text::date;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
@@ -260,7 +260,7 @@ impl Field {
         let key = match (&self.refusal, &self.control) {
             (Some(key), _) => key.as_str(),
             (_, Control::Date) => {
-                let fault = date_typed(input.get(name)).err()?;
+                let fault = date(input.get(name)).err()?;
                 return Some(page.language.reason_text(&fault));
             }
             (_, Control::Name) if input.name(name).is_none() => "form.bad_name",

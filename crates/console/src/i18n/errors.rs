@@ -51,11 +51,11 @@ impl Language {
 
     /// Describes the fault or note of a parser that runs in the console itself.
     pub(crate) fn reason_text(self, reason: &FaultReason) -> String {
-        self.typed(reason)
+        self.translation(reason)
             .unwrap_or_else(|| self.t(Code::InvalidFields.name()).to_owned())
     }
 
-    fn typed(self, reason: &FaultReason) -> Option<String> {
+    fn translation(self, reason: &FaultReason) -> Option<String> {
         let cause = Cause::of_reason(reason)?;
         let arguments = reason.arguments().iter();
         if arguments.clone().all(|it| matches!(it, Argument::Value(_))) {
@@ -68,7 +68,7 @@ impl Language {
                 let label = |it: &FaultReason| crate::import::column_label(self, &it.to_string());
                 let labels = columns
                     .iter()
-                    .map(|it| self.typed(it).unwrap_or_else(|| label(it)));
+                    .map(|it| self.translation(it).unwrap_or_else(|| label(it)));
                 ui::join(", ", labels)
             }
             Argument::Reasons(all, _) => ui::join(" ", all.iter().map(|it| self.reason_text(it))),

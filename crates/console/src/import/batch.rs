@@ -8,7 +8,6 @@ use axum::response::{Html, IntoResponse as _};
 use banyan_domain::policy::Denial;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
-use banyan_import::internal::RowFault;
 use banyan_import::pipeline::import_id;
 use banyan_io::internal::expansion;
 use banyan_service::pipeline::panics::contain;
@@ -131,7 +130,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
 /// Fails unless every row has a definite answer; the batch is then sent again.
 async fn submit(
     page: &Page,
-    Upload { rows, faults, .. }: &Upload,
+    Upload { rows, .. }: &Upload,
     (made, id): (Timestamp, ImportId),
     dry_run: bool,
 ) -> Result<(Vec<Verdict>, Option<v1::AsOf>), ErrorDetail> {
@@ -162,8 +161,8 @@ async fn submit(
             .await?;
     }
     let mut answers = response.answers.into_iter();
-    let verdict = |(row, faults): (&Row, &Vec<RowFault>)| {
-        if row.content.is_err() {
+    let verdict = |row: &Row| {
+        if let Err(faults) = &row.content {
             return Ok((
                 Status::Rejected,
                 faults
@@ -191,7 +190,7 @@ async fn submit(
             Ok(accepted) => Ok(entered(page, &accepted, &report)),
         }
     };
-    let verdicts: Result<_, _> = rows.iter().zip(faults).map(verdict).collect();
+    let verdicts: Result<_, _> = rows.iter().map(verdict).collect();
     Ok((verdicts?, response.as_of))
 }
 

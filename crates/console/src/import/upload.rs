@@ -4,8 +4,8 @@ use std::path::Path;
 
 use axum::body::Bytes;
 use banyan_domain::internal::FaultReason;
-use banyan_import::forms::{Column, Format, Reader, Row, Settings};
-use banyan_import::internal::{List, OpenFault, Rivals, RowFault};
+use banyan_import::forms::{Column, Format, OpenFault, Reader, Row, Settings};
+use banyan_import::internal::{List, Rivals};
 use banyan_import::table::Options;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
@@ -47,8 +47,6 @@ pub(super) struct Upload {
     pub(super) header: Header,
     pub(super) notes: Vec<FaultReason>,
     pub(super) rows: Vec<Row>,
-    /// Why each row cannot be read; empty for one that can.
-    pub(super) faults: Vec<Vec<RowFault>>,
     /// Each row's name as written, which a row that cannot be parsed has too.
     pub(super) names: Vec<String>,
     /// Rows in the whole file.
@@ -73,8 +71,9 @@ impl Source {
         Format::of_path(Path::new(self.input.get("file"))).unwrap_or(Format::Csv)
     }
 
-    fn settings(&self) -> Result<Settings, &'static str> {
+    fn settings(&self) -> Result<Settings, FaultReason> {
         let (input, mut settings) = (&self.input, Settings::default());
+        settings.table = self.options();
         for (position, target) in assigned(input) {
             settings.map.push(format!("{position}={target}").parse()?);
         }
@@ -114,10 +113,8 @@ impl Source {
 
     pub(super) fn open(&self, stop: Stop<'_>) -> Result<Reader<&[u8]>, String> {
         let mut settings = self.settings().map_err(|_| self.invalid())?;
-        let open = |it: &Settings| {
-            Reader::open_typed(&self.file[..], self.format(), &self.options(), it, stop)
-        };
-        let lacks = |error: &OpenFault, column: Column| matches!(error, OpenFault::Header(it, _) if it.missing.contains(&column.name()));
+        let open = |it: &Settings| Reader::open(&self.file[..], self.format(), it, stop);
+        let lacks = |error: &OpenFault, column: Column| matches!(error, OpenFault::Header(it) if it.missing.contains(&column.name()));
         let mut opened = open(&settings);
         if opened.as_ref().is_err_and(|it| lacks(it, Column::Office)) {
             settings
@@ -186,7 +183,6 @@ impl Source {
             if upload.total > skip && upload.rows.len() < count {
                 let cells = reader.cells_at(row.line).unwrap_or_default();
                 upload.names.push(written_name(&upload.header, &cells));
-                upload.faults.push(reader.faults().to_vec());
                 upload.rows.push(row);
             }
         }
@@ -194,7 +190,7 @@ impl Source {
             return Err(self.language.t("import.no_rows").to_owned());
         }
         upload.rows.iter_mut().for_each(|it| rivals.tell(it));
-        upload.notes = reader.notes_typed();
+        upload.notes = reader.notes();
         Ok(upload)
     }
 }

@@ -6,7 +6,7 @@ use axum::Extension;
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::IntoResponse as _;
-use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use banyan_domain::statistics::FIRST_YEAR;
 use banyan_wire::json::statistics::{Figures, Statistics};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -147,8 +147,8 @@ async fn fetch(page: &Page, input: &Input) -> Result<v1::GetStatisticsResponse, 
         "" => Ok(0),
         text => text.parse(),
     };
-    let year = year
-        .map_err(|_| ErrorDetail::invalid_fields(&[FieldFault::new("year", "must be a year")]))?;
+    let year =
+        year.map_err(|_| ErrorDetail::invalid_fields(&[Fault::new("year", "must be a year")]))?;
     page.call(v1::GetStatisticsRequest {
         unit: input.get("unit").to_owned(),
         year,

@@ -18,15 +18,15 @@ use super::statistics::Deltas;
 use super::work::{Work, history};
 use super::{ApplyContext, audit, families, merged_fields, outcome};
 use crate::indexes::Term;
-use crate::internal::Census;
 use crate::internal::Feature;
+use crate::internal::{Census, FaultReason};
 use crate::limits::NAMED_BY_MAX;
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
     ImportId, LegalBasis, Migration, Mutation, NameKey, OverlayView, PersonData, PersonId,
     PersonVersion, Place, Position, Principal, Reason, Role, SourceDocument, Timestamp, Units,
-    UnitsOn, ValueFault, View, ViewFault,
+    UnitsOn, View, ViewFault,
 };
 
 /// The principal of the versions that a migration makes.
@@ -416,7 +416,7 @@ fn envelope(
     features: Features,
     reason: &str,
 ) -> Result<Envelope, ViewFault> {
-    let unreadable = |fault: ValueFault| ViewFault::Unreadable(fault.to_string());
+    let unreadable = |fault: FaultReason| ViewFault::Unreadable(fault.to_string());
     let number = format!("{}{}", repair::DOCUMENT, features.required());
     Ok(Envelope {
         actor: Actor {

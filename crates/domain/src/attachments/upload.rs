@@ -6,8 +6,9 @@
 use std::fmt;
 
 use super::Attachment;
+use crate::internal::FaultReason;
 use crate::values::codes::coded;
-use crate::{PersonId, Timestamp, ValueFault, VersionNumber};
+use crate::{PersonId, Timestamp, VersionNumber};
 
 const USABLE_HOURS: u32 = 24;
 
@@ -35,11 +36,11 @@ pub struct AttachmentId(pub [u8; 16]);
 
 impl AttachmentId {
     /// Parses an id.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let is_hex = text.len() == 32 && text.bytes().all(|it| it.is_ascii_hexdigit());
         let bits = u128::from_str_radix(text, 16).ok().filter(|_| is_hex);
         bits.map(|it| Self(it.to_be_bytes()))
-            .ok_or_else(|| ValueFault::new("must be 32 hexadecimal digits"))
+            .ok_or_else(|| FaultReason::from("must be 32 hexadecimal digits"))
     }
 
     /// The hour of the upload.
@@ -145,7 +146,7 @@ impl Upload {
     }
 
     /// Parses the text form.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let mut parts = text.splitn(5, '.');
         let mut read = || {
             let id = AttachmentId::parse(parts.next()?).ok()?;
@@ -160,7 +161,7 @@ impl Upload {
             };
             Some(Self { id, version, file })
         };
-        read().ok_or_else(|| ValueFault::new("must be the value that the upload returned"))
+        read().ok_or_else(|| FaultReason::from("must be the value that the upload returned"))
     }
 }
 

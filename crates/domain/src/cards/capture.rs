@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::internal::{Fault, Release, reasons};
+use crate::Text;
+use crate::internal::{Fault, reasons};
 use crate::values::codes::coded;
-use crate::{FieldFault, Text};
 
 /// A 256-bit hash.
 pub type Hash = [u8; 32];
@@ -109,21 +109,10 @@ impl Capture {
     }
 
     /// Lists what keeps the capture from being complete: each image is required unless all of its
-    /// fingers are declared missing, and no file may stand for two positions.
+    /// fingers are declared missing, and no file may stand for two positions. Whether the portrait
+    /// is needed depends on the age.
     #[must_use]
-    pub fn faults(&self) -> Vec<FieldFault> {
-        self.faults_typed(true).release()
-    }
-
-    /// Like [`Self::faults`], but the portrait may be absent, since that depends on the age.
-    #[must_use]
-    pub fn faults_without_portrait(&self) -> Vec<FieldFault> {
-        self.faults_typed(false).release()
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn faults_typed(&self, needs_portrait: bool) -> Vec<Fault> {
+    pub fn faults(&self, needs_portrait: bool) -> Vec<Fault> {
         let fault = |position: &ImagePosition| {
             let fingers = position.fingers();
             let excused =

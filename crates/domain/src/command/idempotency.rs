@@ -11,7 +11,7 @@
 use std::fmt;
 
 use crate::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
-use crate::values::faults::ValueFault;
+use crate::values::faults::FaultReason;
 use crate::values::ids::Timestamp;
 
 /// The latest time that 48 bits can say, in the year 10889.
@@ -54,21 +54,21 @@ impl IdempotencyKey {
     ///
     /// # Errors
     /// Not 16 bytes, not of version 7, or not of the variant of RFC 9562.
-    pub fn parse(bytes: &[u8]) -> Result<Self, ValueFault> {
+    pub fn parse(bytes: &[u8]) -> Result<Self, FaultReason> {
         let Ok(bytes) = <[u8; 16]>::try_from(bytes) else {
-            return Err(ValueFault::new(format!(
+            return Err(FaultReason::from(format!(
                 "must be 16 bytes, got {}",
                 bytes.len()
             )));
         };
         if bytes[8] >> 6 != 0b10 {
-            return Err(ValueFault::new(
+            return Err(FaultReason::from(
                 "must be a UUID of version 7, this is not an RFC 9562 UUID",
             ));
         }
         match bytes[6] >> 4 {
             7 => Ok(Self(bytes)),
-            version => Err(ValueFault::new(format!(
+            version => Err(FaultReason::from(format!(
                 "must be a UUID of version 7, this one is of version {version}"
             ))),
         }
@@ -78,13 +78,13 @@ impl IdempotencyKey {
     ///
     /// # Errors
     /// The bytes are none of these.
-    pub fn parse_any(bytes: &[u8]) -> Result<Self, ValueFault> {
+    pub fn parse_any(bytes: &[u8]) -> Result<Self, FaultReason> {
         let Ok(key) = <[u8; 16]>::try_from(bytes).map(Self) else {
             return Self::parse(bytes);
         };
         match Some(key).filter(|it| it.0[8] >> 6 == 0b10) {
             Some(key) if matches!(key.0[6] >> 4, 4 | 7) || key.is_once() => Ok(key),
-            _ => Err(ValueFault::new("must be a UUID of version 4 or 7")),
+            _ => Err(FaultReason::from("must be a UUID of version 4 or 7")),
         }
     }
 

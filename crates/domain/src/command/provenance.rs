@@ -1,6 +1,7 @@
 //! The actor, office, legal basis and source document of a change.
 
-use crate::internal::{FaultReason, Release, reasons};
+use crate::CommandName;
+use crate::internal::{FaultReason, reasons};
 use crate::limits::{
     DOCUMENT_NUMBER_CHARS_MAX, OFFICE_CHARS_MAX, PRINCIPAL_CHARS_MAX, REASON_CHARS_MAX,
 };
@@ -10,7 +11,6 @@ use crate::values::date::CalendarDate;
 use crate::values::ids::{NodeId, PersonId, Position, Timestamp};
 use crate::values::places::AreaCode;
 use crate::values::text::{AsciiCode, Text};
-use crate::{CommandName, ValueFault};
 
 /// Name under which somebody authenticated, for instance `registrar@nghe-an`. From the certificate, never from a request.
 pub type Principal = AsciiCode<PRINCIPAL_CHARS_MAX>;
@@ -75,14 +75,9 @@ impl Role {
     ///
     /// # Errors
     /// Another word, a registrar without an area, or an area for another role.
-    pub fn parse(word: &str, area: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(word, area).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(word: &str, area: &str) -> Result<Self, FaultReason> {
+    pub fn parse(word: &str, area: &str) -> Result<Self, FaultReason> {
         if word == "registrar" {
-            return AreaCode::parse_typed(area).map(|area| Self::Registrar { area });
+            return AreaCode::parse(area).map(|area| Self::Registrar { area });
         }
         let others = [
             Self::Centre,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::internal::{FaultReason, Release, reasons};
-use crate::{AreaCode, EventKind, ValueFault};
+use crate::internal::{FaultReason, reasons};
+use crate::{AreaCode, EventKind};
 
 /// A purpose's access to the change feed. It is separate from queries, because a feed names persons
 /// whom the agency has not identified.
@@ -22,12 +22,7 @@ impl EventKind {
     ///
     /// # Errors
     /// There is none.
-    pub fn parse(label: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(label).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(label: &str) -> Result<Self, FaultReason> {
+    pub fn parse(label: &str) -> Result<Self, FaultReason> {
         let found = Self::grantable().find(|kind| kind.label() == label);
         found.ok_or_else(|| {
             let labels: Vec<_> = Self::grantable().map(Self::label).collect();

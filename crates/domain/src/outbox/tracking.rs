@@ -2,7 +2,8 @@
 
 use std::fmt::{self, Write as _};
 
-use crate::{IdempotencyKey, Principal, ValueFault};
+use crate::internal::FaultReason;
+use crate::{IdempotencyKey, Principal};
 
 /// Crockford's base 32.
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -31,8 +32,8 @@ impl Tracking {
     ///
     /// # Errors
     /// The text is not a tracking number.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        let fault = || ValueFault::new("must be a tracking number such as Q-7K3M-9XWD-2HRT-B5NC");
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
+        let fault = || FaultReason::from("must be a tracking number such as Q-7K3M-9XWD-2HRT-B5NC");
         let is_gap = |it: char| it.is_whitespace() || matches!(it, '-' | '\u{2010}'..='\u{2015}');
         let text = text.trim().to_ascii_uppercase();
         let mut symbols = text.replace(is_gap, "");

@@ -1,12 +1,12 @@
 //! The table of a person's fields. Redaction, purposes, verification, corrections, command-line
 //! flags, forms, import and record pages iterate over it. See `docs/internals/adding-a-field.md`.
 
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::law::Item;
 use crate::persons::record::{Household, Nationalities, PersonData, RelatedPerson, TemporaryStay};
 use crate::policy::Fields;
 use crate::values::codes::coded;
-use crate::{BirthDate, Cmnd, Contact, PersonName, Place, Text, ValueFault};
+use crate::{BirthDate, Cmnd, Contact, PersonName, Place, Text};
 
 /// A member of [`PersonData`], in the order of [`FIELDS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -177,12 +177,7 @@ impl PersonField {
     ///
     /// # Errors
     /// There is none.
-    pub fn parse(name: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(name).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(name: &str) -> Result<Self, FaultReason> {
+    pub fn parse(name: &str) -> Result<Self, FaultReason> {
         let found = FIELDS.iter().find(|info| info.name == name);
         found.map(|info| info.field).ok_or_else(|| {
             let names: Vec<_> = FIELDS.iter().map(|info| info.name).collect();
@@ -292,12 +287,7 @@ impl SharedField {
     ///
     /// # Errors
     /// There is none.
-    pub fn parse(label: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(label).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(label: &str) -> Result<Self, FaultReason> {
+    pub fn parse(label: &str) -> Result<Self, FaultReason> {
         let found = Self::ALL.iter().find(|field| field.label() == label);
         found.copied().ok_or_else(|| {
             let labels: Vec<_> = Self::ALL.iter().map(|field| field.label()).collect();

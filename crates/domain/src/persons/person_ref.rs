@@ -1,7 +1,6 @@
 //! A reference to a person, by PIN or by record number.
 
-use crate::ValueFault;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::persons::pin::Pin;
 use crate::values::ids::PersonId;
 
@@ -23,14 +22,9 @@ impl PersonRef {
     ///
     /// # Errors
     /// Anything else.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let Some(record) = text.strip_prefix(Self::RECORD) else {
-            return Pin::parse_typed(text).map(Self::Pin);
+            return Pin::parse(text).map(Self::Pin);
         };
         let digits = record.bytes().all(|byte| byte.is_ascii_digit());
         match record.parse() {

@@ -12,9 +12,8 @@
 
 use std::fmt;
 
-use crate::ValueFault;
 use crate::command::rejection::PlaceProblem;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::limits::BUCKET_NUMBERS;
 use crate::units::{Units, UnitsOn};
 use crate::values::codes::Sex;
@@ -85,12 +84,7 @@ impl Pin {
     ///
     /// # Errors
     /// Another length or another character. Any 12 digits have the legal form; see [`Pin::contradicts`].
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let rule = || reasons::PIN;
         let digits: [u8; 12] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {
@@ -351,12 +345,7 @@ impl Cmnd {
     ///
     /// # Errors
     /// Another length or another character.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let rule = || reasons::CMND;
         let digits: [u8; 9] = text.as_bytes().try_into().map_err(|_| rule())?;
         if digits.iter().all(u8::is_ascii_digit) {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::internal::{Fault, FaultReason, Release, reasons};
+use crate::internal::{Fault, FaultReason, reasons};
 use crate::limits::{
     FINDINGS_MAX, HOUSEHOLD_MEMBERS_MAX, HOUSEHOLD_NUMBER_CHARS_MAX, NATIONALITIES_MAX,
     OTHER_NAME_CHARS_MAX, RELATION_TEXT_CHARS_MAX,
@@ -18,7 +18,6 @@ use crate::values::ids::PersonId;
 use crate::values::name::PersonName;
 use crate::values::places::{CountryCode, Place};
 use crate::values::text::Text;
-use crate::{FieldFault, ValueFault};
 
 /// Something about a version that could not be confirmed and was kept as written.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,12 +72,7 @@ impl Ethnicity {
     ///
     /// # Errors
     /// Another form or number.
-    pub fn new(text: &str) -> Result<Self, ValueFault> {
-        Self::new_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn new(text: &str) -> Result<Self, FaultReason> {
         two_digits(text)
             .filter(|code| (1..=55).contains(code))
             .map(Self)
@@ -108,12 +102,7 @@ impl Religion {
     ///
     /// # Errors
     /// Another form.
-    pub fn new(text: &str) -> Result<Self, ValueFault> {
-        Self::new_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn new(text: &str) -> Result<Self, FaultReason> {
         two_digits(text).map(Self).ok_or(reasons::RELIGION)
     }
 
@@ -153,12 +142,7 @@ impl Nationalities {
     ///
     /// # Errors
     /// None, more than [`NATIONALITIES_MAX`], or one twice.
-    pub fn new(codes: Vec<CountryCode>) -> Result<Self, ValueFault> {
-        Self::new_typed(codes).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(codes: Vec<CountryCode>) -> Result<Self, FaultReason> {
+    pub fn new(codes: Vec<CountryCode>) -> Result<Self, FaultReason> {
         if codes.is_empty() || codes.len() > NATIONALITIES_MAX {
             return Err(reasons::NATIONALITIES.with(&[&NATIONALITIES_MAX, &codes.len()]));
         }
@@ -216,17 +200,6 @@ impl Household {
     /// Every fault: words missing for [`Relation::Other`] or given for another, a head named by the head, no head named by
     /// another member, more than [`HOUSEHOLD_MEMBERS_MAX`] members.
     pub fn new(
-        number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
-        relation: Relation,
-        relation_text: Option<Text<RELATION_TEXT_CHARS_MAX>>,
-        head: Option<RelatedPerson>,
-        members: Vec<RelatedPerson>,
-    ) -> Result<Self, Vec<FieldFault>> {
-        Self::new_typed(number, relation, relation_text, head, members).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(
         number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
         relation: Relation,
         relation_text: Option<Text<RELATION_TEXT_CHARS_MAX>>,
@@ -313,15 +286,6 @@ impl TemporaryStay {
     /// # Errors
     /// The end lies before the begin.
     pub fn new(
-        place: Place,
-        from: Option<CalendarDate>,
-        until: Option<CalendarDate>,
-    ) -> Result<Self, Vec<FieldFault>> {
-        Self::new_typed(place, from, until).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(
         place: Place,
         from: Option<CalendarDate>,
         until: Option<CalendarDate>,

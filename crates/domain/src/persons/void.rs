@@ -3,9 +3,9 @@
 use std::fmt;
 use std::num::NonZeroU64;
 
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::values::codes::coded;
-use crate::{CommandName, PersonRef, Provenance, Reason, ValueFault};
+use crate::{CommandName, PersonRef, Provenance, Reason};
 
 /// Identifies the registrations that one import made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,12 +19,7 @@ impl ImportId {
     ///
     /// # Errors
     /// Anything else.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let is_hex = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         let number = u64::from_str_radix(text, 16).ok().filter(|_| is_hex);
         number

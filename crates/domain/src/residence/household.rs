@@ -5,8 +5,7 @@
 
 use std::fmt;
 
-use crate::FieldFault;
-use crate::internal::{Fault, Release, reasons};
+use crate::internal::{Fault, reasons};
 use crate::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
 use crate::persons::link::{Link, LinkEnding, RelationshipRole};
 use crate::persons::record::{Household, RelatedPerson};
@@ -125,14 +124,6 @@ impl RelationToHead {
     /// # Errors
     /// Every fault: the relation of the head; words missing for [`Relation::Other`], or given for another.
     pub fn new(
-        relation: Relation,
-        words: Option<Text<RELATION_TEXT_CHARS_MAX>>,
-    ) -> Result<Self, Vec<FieldFault>> {
-        Self::new_typed(relation, words).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(
         relation: Relation,
         words: Option<Text<RELATION_TEXT_CHARS_MAX>>,
     ) -> Result<Self, Vec<Fault>> {

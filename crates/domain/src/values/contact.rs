@@ -4,8 +4,7 @@
 
 use std::fmt;
 
-use crate::ValueFault;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::limits::EMAIL_BYTES_MAX;
 
 /// Digits of an international number, with those of the country (ITU-T E.164).
@@ -22,12 +21,7 @@ impl MobileNumber {
     ///
     /// # Errors
     /// Anything else.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let fault = || reasons::MOBILE;
         if text.len() > 2 * DIGITS.end() {
             return Err(fault());
@@ -75,12 +69,7 @@ impl EmailAddress {
     ///
     /// # Errors
     /// Anything else, white space or a control character in it, or more than [`EMAIL_BYTES_MAX`] bytes.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         if text.len() > EMAIL_BYTES_MAX {
             let text = reasons::EMAIL_TOO_LONG.with(&[&EMAIL_BYTES_MAX]);
             return Err(text);

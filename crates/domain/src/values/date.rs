@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crate::ValueFault;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::limits::{YEAR_MAX, YEAR_MIN};
 use crate::values::ids::Timestamp;
 
@@ -32,12 +31,7 @@ impl CalendarDate {
     ///
     /// # Errors
     /// The year is outside 1800 to 2399, the month outside 1 to 12, or the month has no such day.
-    pub fn new(year: u16, month: u8, day: u8) -> Result<Self, ValueFault> {
-        Self::new_typed(year, month, day).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(year: u16, month: u8, day: u8) -> Result<Self, FaultReason> {
+    pub fn new(year: u16, month: u8, day: u8) -> Result<Self, FaultReason> {
         year_in_range(year)?;
         if !(1..=12).contains(&month) {
             return Err(reasons::MONTH);
@@ -53,13 +47,8 @@ impl CalendarDate {
     ///
     /// # Errors
     /// The text has another form, or there is no such day.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
-        match BirthDate::parse_typed(text)? {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
+        match BirthDate::parse(text)? {
             BirthDate::Full(date) => Ok(date),
             BirthDate::YearOnly(_) => Err(reasons::FULL_DATE),
         }
@@ -176,12 +165,7 @@ impl BirthDate {
     ///
     /// # Errors
     /// The year is outside 1800 to 2399.
-    pub fn year_only(year: u16) -> Result<Self, ValueFault> {
-        Self::year_only_typed(year).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn year_only_typed(year: u16) -> Result<Self, FaultReason> {
+    pub fn year_only(year: u16) -> Result<Self, FaultReason> {
         year_in_range(year).map(|()| Self::YearOnly(year))
     }
 
@@ -189,34 +173,24 @@ impl BirthDate {
     ///
     /// # Errors
     /// There is no such date, or only one of month and day is zero.
-    pub fn from_parts(year: u32, month: u32, day: u32) -> Result<Self, ValueFault> {
-        Self::from_parts_typed(year, month, day).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn from_parts_typed(year: u32, month: u32, day: u32) -> Result<Self, FaultReason> {
+    pub fn from_parts(year: u32, month: u32, day: u32) -> Result<Self, FaultReason> {
         let year = u16::try_from(year).map_err(|_| year_fault())?;
         if month == 0 && day == 0 {
-            return Self::year_only_typed(year);
+            return Self::year_only(year);
         }
         let month = u8::try_from(month).map_err(|_| reasons::MONTH)?;
         let day = u8::try_from(day).map_err(|_| reasons::DAY)?;
         if month == 0 || day == 0 {
             return Err(reasons::MONTH_AND_DAY);
         }
-        CalendarDate::new_typed(year, month, day).map(Self::Full)
+        CalendarDate::new(year, month, day).map(Self::Full)
     }
 
     /// Reads `yyyy-mm-dd`, `yyyymmdd` or `yyyy`.
     ///
     /// # Errors
     /// The text has another form, or there is no such date.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let form = || reasons::DATE_ISO;
         if !text.is_ascii() {
             return Err(form());
@@ -229,7 +203,7 @@ impl BirthDate {
             }
         };
         let (year, month, day) = match (text.len(), text.as_bytes()) {
-            (4, _) => return Self::from_parts_typed(number(text)?, 0, 0),
+            (4, _) => return Self::from_parts(number(text)?, 0, 0),
             (8, _) => (&text[..4], &text[4..6], &text[6..]),
             (10, [_, _, _, _, b'-', _, _, b'-', _, _]) => (&text[..4], &text[5..7], &text[8..]),
             _ => return Err(form()),
@@ -238,7 +212,7 @@ impl BirthDate {
         if month == 0 || day == 0 {
             return Err(reasons::DATE_ZERO);
         }
-        Self::from_parts_typed(number(year)?, month, day)
+        Self::from_parts(number(year)?, month, day)
     }
 
     /// The year, 1800 to 2399.
@@ -388,16 +362,16 @@ mod tests {
     #[test]
     fn dates_that_do_not_exist_are_refused_with_the_bound() {
         assert_eq!(
-            CalendarDate::new(2023, 2, 29).unwrap_err().0,
+            CalendarDate::new(2023, 2, 29).unwrap_err().to_string(),
             "day must be 1 to 28 in that month"
         );
         assert!(CalendarDate::new(2024, 2, 29).is_ok());
         assert_eq!(
-            CalendarDate::new(2024, 13, 1).unwrap_err().0,
+            CalendarDate::new(2024, 13, 1).unwrap_err().to_string(),
             "month must be 1 to 12"
         );
         assert_eq!(
-            BirthDate::parse("20201301").unwrap_err().0,
+            BirthDate::parse("20201301").unwrap_err().to_string(),
             "month must be 1 to 12"
         );
         assert!(BirthDate::parse("2020-00-00").is_err());

@@ -4,7 +4,6 @@ pub(crate) mod address;
 pub(crate) mod codes;
 pub(crate) mod contact;
 pub(crate) mod date;
-pub(crate) mod fault_reason;
 pub(crate) mod faults;
 pub(crate) mod ids;
 pub(crate) mod legacy_font;

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::FieldFault;
-use crate::internal::{Fault, FaultReason, Release, reasons};
+use crate::internal::{Fault, FaultReason, reasons};
 use crate::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
 use crate::state::features::FeatureLevel;
 use crate::values::date::BirthDate;
@@ -29,12 +28,7 @@ impl PersonName {
     /// # Errors
     /// Every fault: an empty given name, a part of more than [`NAME_PART_CHARS_MAX`] characters, a whole of more than
     /// [`NAME_CHARS_MAX`], a digit or another character that no name holds, a part without any letter. Fields are `family`, `middle`, `given`.
-    pub fn new(family: &str, middle: &str, given: &str) -> Result<Self, Vec<FieldFault>> {
-        Self::new_typed(family, middle, given).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(family: &str, middle: &str, given: &str) -> Result<Self, Vec<Fault>> {
+    pub fn new(family: &str, middle: &str, given: &str) -> Result<Self, Vec<Fault>> {
         let mut faults = Vec::new();
         let mut part = |field: &str, raw: &str| match part(raw) {
             Ok(text) => text,
@@ -73,18 +67,13 @@ impl PersonName {
     ///
     /// # Errors
     /// As [`PersonName::new`].
-    pub fn parse(full: &str) -> Result<Self, Vec<FieldFault>> {
-        Self::parse_typed(full).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(full: &str) -> Result<Self, Vec<Fault>> {
+    pub fn parse(full: &str) -> Result<Self, Vec<Fault>> {
         let full = normalise(full, NAME_CHARS_MAX).map_err(|fault| vec![fault.at("")])?;
         match full.split_once(' ') {
-            None => Self::new_typed("", "", &full),
+            None => Self::new("", "", &full),
             Some((family, rest)) => match rest.rsplit_once(' ') {
-                None => Self::new_typed(family, "", rest),
-                Some((middle, given)) => Self::new_typed(family, middle, given),
+                None => Self::new(family, "", rest),
+                Some((middle, given)) => Self::new(family, middle, given),
             },
         }
     }
@@ -303,11 +292,14 @@ mod tests {
         assert!(
             faults
                 .iter()
-                .all(|fault| !fault.message.contains("xxx") && !fault.message.contains("Ngu"))
+                .map(|fault| fault.reason.to_string())
+                .all(|text| !text.contains("xxx") && !text.contains("Ngu"))
         );
         let part = "x".repeat(50);
         assert_eq!(
-            PersonName::new(&part, &part, "An").unwrap_err()[0].message,
+            PersonName::new(&part, &part, "An").unwrap_err()[0]
+                .reason
+                .to_string(),
             "has 104 characters, the maximum is 100"
         );
     }

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crate::ValueFault;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::limits::PLACE_DETAIL_CHARS_MAX;
 use crate::values::text::Text;
 
@@ -20,12 +19,7 @@ macro_rules! digits {
             ///
             /// # Errors
             /// Another length, or a character that is no ASCII digit.
-            pub fn new(text: &str) -> Result<Self, ValueFault> {
-                Self::new_typed(text).map_err(Release::release)
-            }
-
-            #[doc(hidden)]
-            pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
+            pub fn new(text: &str) -> Result<Self, FaultReason> {
                 let digits: [u8; $length] =
                     text.as_bytes().try_into().map_err(|_| $rule)?;
                 if digits.iter().all(u8::is_ascii_digit) { Ok(Self(digits)) } else { Err($rule) }
@@ -88,12 +82,7 @@ impl CountryCode {
     ///
     /// # Errors
     /// Anything else.
-    pub fn new(text: &str) -> Result<Self, ValueFault> {
-        Self::new_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn new(text: &str) -> Result<Self, FaultReason> {
         match text.as_bytes() {
             [first, second] if first.is_ascii_uppercase() && second.is_ascii_uppercase() => {
                 Ok(Self([*first, *second]))
@@ -124,12 +113,7 @@ impl CountryNumber {
     ///
     /// # Errors
     /// Anything else, and what lies below 100: those are provinces.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         let digits = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_digit());
         let number = text.parse().ok().filter(|number| digits && *number >= 100);
         number.map(Self).ok_or(reasons::COUNTRY_NUMBER)
@@ -211,16 +195,11 @@ impl AreaCode {
     ///
     /// # Errors
     /// Another length, or a character that is no ASCII digit.
-    pub fn parse(text: &str) -> Result<Self, ValueFault> {
-        Self::parse_typed(text).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn parse_typed(text: &str) -> Result<Self, FaultReason> {
+    pub fn parse(text: &str) -> Result<Self, FaultReason> {
         match text.len() {
-            2 => ProvinceCode::new_typed(text).map(Self::Province),
-            3 => DistrictCode::new_typed(text).map(Self::District),
-            5 => WardCode::new_typed(text).map(Self::Ward),
+            2 => ProvinceCode::new(text).map(Self::Province),
+            3 => DistrictCode::new(text).map(Self::District),
+            5 => WardCode::new(text).map(Self::Ward),
             _ => Err(reasons::UNIT_CODE),
         }
     }

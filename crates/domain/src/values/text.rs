@@ -8,8 +8,7 @@ use unicode_normalization::{
     IsNormalized, UnicodeNormalization, char::is_combining_mark, is_nfc_quick,
 };
 
-use crate::ValueFault;
-use crate::internal::{FaultReason, Release, reasons};
+use crate::internal::{FaultReason, reasons};
 use crate::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
 use crate::values::letters::is_space;
 
@@ -115,25 +114,15 @@ impl<const MAX: usize> Text<MAX> {
     /// # Errors
     /// Nothing is left after trimming; more than [`RAW_TEXT_CHARS_MAX`] characters as sent, or than `MAX` after normalisation; a
     /// control, invisible or private-use character; more than [`COMBINING_RUN_MAX`] combining marks on one letter.
-    pub fn new(raw: &str) -> Result<Self, ValueFault> {
-        Self::new_typed(raw).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(raw: &str) -> Result<Self, FaultReason> {
-        Self::optional_typed(raw)?.ok_or(reasons::EMPTY)
+    pub fn new(raw: &str) -> Result<Self, FaultReason> {
+        Self::optional(raw)?.ok_or(reasons::EMPTY)
     }
 
     /// The same, but an empty text is no text.
     ///
     /// # Errors
     /// As [`Text::new`], but for the empty text.
-    pub fn optional(raw: &str) -> Result<Option<Self>, ValueFault> {
-        Self::optional_typed(raw).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn optional_typed(raw: &str) -> Result<Option<Self>, FaultReason> {
+    pub fn optional(raw: &str) -> Result<Option<Self>, FaultReason> {
         if raw.is_empty() {
             return Ok(None);
         }
@@ -165,12 +154,7 @@ impl<const MAX: usize> AsciiCode<MAX> {
     ///
     /// # Errors
     /// Empty, longer than `MAX`, with a character outside printable ASCII, or with a space at either end.
-    pub fn new(raw: &str) -> Result<Self, ValueFault> {
-        Self::new_typed(raw).map_err(Release::release)
-    }
-
-    #[doc(hidden)]
-    pub fn new_typed(raw: &str) -> Result<Self, FaultReason> {
+    pub fn new(raw: &str) -> Result<Self, FaultReason> {
         if raw.is_empty() {
             return Err(reasons::EMPTY);
         }
@@ -237,11 +221,16 @@ mod tests {
             .collect();
         let fault = Text::<100>::new(&tower).unwrap_err();
         assert_eq!(
-            fault.0,
+            fault.to_string(),
             "must not have more than 4 combining marks on one letter"
         );
         let long = "a\u{301}".repeat(600);
-        assert!(Text::<100>::new(&long).unwrap_err().0.contains("1000"));
+        assert!(
+            Text::<100>::new(&long)
+                .unwrap_err()
+                .to_string()
+                .contains("1000")
+        );
     }
 
     #[test]

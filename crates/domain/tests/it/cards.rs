@@ -634,8 +634,9 @@ fn statistics_count_a_card_at_its_holders_home_while_it_is_current() {
 #[test]
 fn a_capture_accounts_for_every_finger() {
     use ImagePosition::*;
-    let faulty =
-        |capture: &Capture| Vec::from_iter(capture.faults().into_iter().map(|fault| fault.field));
+    let faulty = |capture: &Capture| {
+        Vec::from_iter(capture.faults(true).into_iter().map(|fault| fault.field))
+    };
     let mut capture = capture(1);
     capture
         .images

@@ -2,10 +2,11 @@
 
 use std::fmt::Debug;
 
+use banyan_domain::internal::{Fault, FaultReason};
 use banyan_domain::{
     AreaCode, BirthDate, CalendarDate, Cmnd, CountryCode, DistrictCode, DocumentNumber, Ethnicity,
-    FieldFault, NameKey, Office, PersonName, Pin, Principal, ProvinceCode, Religion, Role, Text,
-    Timestamp, ValueFault, WardCode,
+    NameKey, Office, PersonName, Pin, Principal, ProvinceCode, Religion, Role, Text, Timestamp,
+    WardCode,
 };
 use proptest::prelude::*;
 
@@ -16,23 +17,23 @@ fn telling(raw: &str) -> bool {
     raw.trim().chars().count() >= TELLING_CHARS
 }
 
-fn faults_are_silent(faults: &[FieldFault], raw: &str) {
+fn faults_are_silent(faults: &[Fault], raw: &str) {
     for fault in faults.iter().filter(|_| telling(raw)) {
         assert!(
             !fault.to_string().contains(raw.trim()),
             "a fault holds the value: {fault}"
         );
-        assert!(!fault.message.is_empty());
+        assert!(!fault.reason.to_string().is_empty());
     }
 }
 
-fn fault_is_silent<T>(read: Result<T, ValueFault>, raw: &str) -> Option<T> {
+fn fault_is_silent<T>(read: Result<T, FaultReason>, raw: &str) -> Option<T> {
     read.map_err(|fault| faults_are_silent(&[fault.at("field")], raw))
         .ok()
 }
 
 /// For what is personal: the value is not in its `Debug` either.
-fn silent<T: Debug>(read: Result<T, ValueFault>, raw: &str) -> Option<T> {
+fn silent<T: Debug>(read: Result<T, FaultReason>, raw: &str) -> Option<T> {
     let value = fault_is_silent(read, raw)?;
     let shown = format!("{value:?} {value:#?}");
     assert!(

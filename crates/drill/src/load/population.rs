@@ -31,6 +31,12 @@ pub fn write(path: &Path, citizens: u64, seed: u64) -> io::Result<u64> {
 pub fn rows(path: &Path) -> io::Result<impl Iterator<Item = io::Result<Row>> + Send + use<>> {
     let file = File::open(path)?;
     let made = keys_made(file.metadata()?.modified().ok());
-    let reader = Reader::open(BufReader::new(file), Format::Csv).map_err(io::Error::other)?;
+    let reader = Reader::open(
+        BufReader::new(file),
+        Format::Csv,
+        &Default::default(),
+        &|| false,
+    )
+    .map_err(io::Error::other)?;
     Ok(reader.map(move |row| row.map(|row| importable(row, made))))
 }

@@ -8,13 +8,13 @@ mod tests;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::{FaultReason, Release};
+use banyan_domain::internal::FaultReason;
 use banyan_wire::v1;
 use columns::Field;
 pub use columns::Mapping;
 
 use super::reader::{HIDDEN, suggests_month_first};
-use super::{FormFault, Format, OpenError, RowFault, faults, footer, json, repair, sheets};
+use super::{Format, OpenFault, RowFault, footer, json, repair, sheets};
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
@@ -42,7 +42,7 @@ pub struct Row {
     /// One cell for each column. A row that cannot be split is whole in the first.
     pub cells: Vec<String>,
     /// The step that imports the card, or what is wrong with the row.
-    pub content: Result<v1::CardCommand, Vec<FormFault>>,
+    pub content: Result<v1::CardCommand, Vec<RowFault>>,
 }
 
 /// Reads rows. One bad line never disturbs its neighbours.
@@ -64,22 +64,21 @@ impl<R: BufRead> Reader<R> {
     ///
     /// # Errors
     /// The file is unreadable, or its header lacks a required column or has an unknown one.
-    pub fn open(input: R, format: Format, settings: &Settings) -> Result<Self, OpenError> {
-        let mut tables =
-            Table::open_all(input, &settings.table, &|| false).map_err(Release::release)?;
+    pub fn open(input: R, format: Format, settings: &Settings) -> Result<Self, OpenFault> {
+        let mut tables = Table::open_all(input, &settings.table, &|| false)?;
         for table in &mut tables {
             table.names_min = columns::REQUIRED.len();
             if table.sheet.is_none() && table.ahead().trim_ascii_start().starts_with(b"<") {
                 let cause =
                     "it holds XML or HTML, and a list of cards must be a table or JSON Lines";
-                return Err(OpenError::Malformed(cause.into()));
+                return Err(OpenFault::Malformed(cause.into()));
             }
         }
         let font = settings.table.encoding.as_deref().and_then(Font::of_label);
         let (mut tables, names, mut notes) = match format {
             Format::Csv => {
                 let is_name = |name: &str| columns::field_of(name, &settings.map).is_some();
-                let sheets = sheets::read(tables, &is_name, font).map_err(Release::release)?;
+                let sheets = sheets::read(tables, &is_name, font)?;
                 (
                     sheets.tables,
                     sheets.names,
@@ -91,10 +90,10 @@ impl<R: BufRead> Reader<R> {
                 (tables.into(), names.into(), Vec::new())
             }
             Format::JsonLines => {
-                return Err(OpenError::Malformed("--map does not apply to JSON".into()));
+                return Err(OpenFault::Malformed("--map does not apply to JSON".into()));
             }
         };
-        let table = tables.pop_front().ok_or(OpenError::Empty)?;
+        let table = tables.pop_front().ok_or(OpenFault::Empty)?;
         let fields = columns::resolve(&names, &settings.map, !settings.remove)?;
         notes.extend(columns::notes(&names, &fields));
         let mut reader = Self {
@@ -251,7 +250,7 @@ impl<R: BufRead> Reader<R> {
             line: self.table.line(),
             end_offset: self.table.offset(),
             cells,
-            content: content.map_err(|it| faults::release(&it)),
+            content,
         }
     }
 }

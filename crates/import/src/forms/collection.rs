@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::Release as _;
+use banyan_domain::internal::FaultReason;
 use banyan_qcvn::xml::{self, Element};
 use banyan_qcvn::{EXPORT_MARK, NAMESPACE};
 use banyan_wire::{text, v1};
@@ -10,7 +10,7 @@ use banyan_wire::{text, v1};
 use super::reader::key_bits;
 use super::tally::Tally;
 use super::{Column, EthnicCodes, Form, Row, RowFault, placeholder, repair};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::{Options, Window};
 use crate::values::{self, RELATIONS};
 
@@ -37,7 +37,7 @@ impl<R: BufRead> Collection<R> {
         let mut window = Window::new(input);
         window
             .detect(options, &|| false)
-            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.release()))?;
+            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
         let (xml, root) = xml::Reader::open(window)?;
         if !root.is(NAMESPACE, "CongdanCollection") {
             return Err(xml.invalid(&format!(
@@ -88,13 +88,9 @@ impl<R: BufRead> Collection<R> {
 
     /// What the reader assumes, and what it has reinterpreted so far.
     #[must_use]
-    pub fn notes(&self) -> Vec<String> {
+    pub fn notes(&self) -> Vec<FaultReason> {
         let assumed = reasons::NOTE_XML_NATIONALITY;
-        [assumed]
-            .into_iter()
-            .chain(self.tally.notes())
-            .map(|it| it.to_string())
-            .collect()
+        [assumed].into_iter().chain(self.tally.notes()).collect()
     }
 
     /// Skips up to `count` rows, checking only their XML.
@@ -177,8 +173,7 @@ impl<R: BufRead> Collection<R> {
                 repair::command_of(form)
             } else {
                 Err(faults)
-            }
-            .map_err(|it| super::faults::release(&it)),
+            },
         }
     }
 }

@@ -8,23 +8,19 @@ use banyan_wire::person::{Slot, slot};
 use banyan_wire::{text, v1};
 use v1::command::Kind;
 
-use super::{COLUMNS, Column, Form, FormFault, RowFault, faults};
-use crate::reasons::typed as reasons;
+use super::{COLUMNS, Column, Form, RowFault};
+use crate::reasons;
 use crate::values::{self, DEATH_KINDS, RELATIONS};
 
 /// The command that a form asks for: registration from a collected form (DC01).
 ///
 /// # Errors
 /// Every fault of the form at once: values that cannot be read, and values that break a rule of the registry.
-pub fn command_of(form: Form) -> Result<v1::Command, Vec<FormFault>> {
-    command_of_typed(form).map_err(|it| faults::release(&it))
-}
-
-pub(super) fn command_of_typed(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
+pub fn command_of(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
     let mut faults = Vec::new();
     let command = assemble(&mut form, &mut faults);
     let unread = faults.len();
-    if let Err(found) = banyan_wire::command::command_from_wire_typed(&command) {
+    if let Err(found) = banyan_wire::command::command_from_wire(&command) {
         for fault in found {
             let column =
                 column_of(&fault.field).map_or(fault.field, |column| column.name().to_owned());
@@ -145,11 +141,11 @@ fn parsed<T, E: Into<FaultReason>>(
 
 /// The protocol number of a word; zero (unspecified) for an empty cell.
 fn word(form: &Form, column: Column, words: &[(&str, i32)], faults: &mut Vec<RowFault>) -> i32 {
-    parsed(form, column, faults, |text| text::word_typed(text, words)).unwrap_or(0)
+    parsed(form, column, faults, |text| text::word(text, words)).unwrap_or(0)
 }
 
 fn date(form: &Form, column: Column, faults: &mut Vec<RowFault>) -> Option<v1::Date> {
-    parsed(form, column, faults, text::date_typed)
+    parsed(form, column, faults, text::date)
 }
 
 /// [`values::date`] without the cause of a failure.

@@ -1,13 +1,13 @@
-//! The reader's faults with their typed reasons. The released types hold only the English message.
+//! Why a row or a whole file is refused.
 
 use std::io;
 
-use banyan_domain::internal::{FaultReason, Release};
+use banyan_domain::internal::FaultReason;
 
-use super::{Column, FormFault, HeaderFault, OpenError};
-use crate::reasons::typed as reasons;
+use super::{Column, HeaderFault};
+use crate::reasons;
 
-/// A [`FormFault`] with its reason.
+/// What is wrong with one column of one row. The reason states the rule, never the value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowFault {
     /// Name of the column, or `row` where the line as a whole cannot be read.
@@ -33,16 +33,7 @@ impl RowFault {
     }
 }
 
-/// The faults as the released types carry them.
-pub(crate) fn release(faults: &[RowFault]) -> Vec<FormFault> {
-    let release = |it: &RowFault| FormFault {
-        column: it.column.clone(),
-        message: it.reason.to_string(),
-    };
-    faults.iter().map(release).collect()
-}
-
-/// An [`OpenError`] with its reason.
+/// Why a file cannot be read as forms at all.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.reason())]
 pub enum OpenFault {
@@ -52,8 +43,8 @@ pub enum OpenFault {
     Empty,
     /// The file or its header is unreadable, or does not fit the options.
     Malformed(FaultReason),
-    /// The header's names do not fit. The reasons are the labels of the unknown columns.
-    Header(HeaderFault, Vec<FaultReason>),
+    /// The header's names do not fit.
+    Header(HeaderFault),
 }
 
 impl OpenFault {
@@ -64,22 +55,7 @@ impl OpenFault {
             Self::Io(_) => reasons::HEADER_UNREAD,
             Self::Empty => reasons::FILE_EMPTY,
             Self::Malformed(cause) => reasons::IN_FILE.with_reason(cause.clone()),
-            Self::Header(fault, unknown) => {
-                reasons::HEADER_FAULTS.with_reasons(fault.reasons(unknown.clone()), "; ")
-            }
-        }
-    }
-}
-
-impl Release for OpenFault {
-    type Released = OpenError;
-
-    fn release(self) -> OpenError {
-        match self {
-            Self::Io(error) => OpenError::Io(error),
-            Self::Empty => OpenError::Empty,
-            Self::Malformed(cause) => OpenError::Malformed(cause.to_string()),
-            Self::Header(fault, _) => OpenError::Header(fault),
+            Self::Header(fault) => reasons::HEADER_FAULTS.with_reasons(fault.reasons(), "; "),
         }
     }
 }

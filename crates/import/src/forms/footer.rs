@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::Table;
 use crate::values::{self, Font, SEXES};
 

@@ -6,7 +6,7 @@ use banyan_domain::internal::FaultReason;
 
 use super::names::Target;
 use super::{COLUMNS, Column, OpenFault, Settings};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::HEADER_NAMES_MIN;
 use crate::values::same_words;
 
@@ -19,13 +19,13 @@ pub struct Mapping {
 }
 
 impl FromStr for Mapping {
-    type Err = &'static str;
+    type Err = FaultReason;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (source, target) = text.rsplit_once('=').ok_or(crate::reasons::MAP_NOTATION)?;
+        let (source, target) = text.rsplit_once('=').ok_or(reasons::MAP_NOTATION)?;
         let target = match target.trim() {
             "-" => Target::Ignored,
-            name => Target::of_name(name).ok_or(crate::reasons::MAP_TARGET)?,
+            name => Target::of_name(name).ok_or(reasons::MAP_TARGET)?,
         };
         Ok(Self {
             source: source.trim().to_owned(),
@@ -53,8 +53,8 @@ impl Mapping {
 /// Everything that is wrong with a header, at once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HeaderFault {
-    /// Names that are no column.
-    pub unknown: Vec<String>,
+    /// Labels of the names that are no column.
+    pub unknown: Vec<FaultReason>,
     /// Names that stand more than once.
     pub repeated: Vec<String>,
     /// Columns that every file must have and this one lacks.
@@ -62,12 +62,12 @@ pub struct HeaderFault {
 }
 
 impl HeaderFault {
-    /// A reason for each kind of fault, given the labels of the unknown columns.
-    pub(super) fn reasons(&self, unknown: Vec<FaultReason>) -> impl Iterator<Item = FaultReason> {
+    /// A reason for each kind of fault.
+    pub(super) fn reasons(&self) -> impl Iterator<Item = FaultReason> {
         let repeated = self.repeated.iter().map(|it| it.as_str().into());
         let missing = self.missing.iter().map(|it| (*it).into());
         [
-            (reasons::COLUMNS_UNKNOWN, unknown),
+            (reasons::COLUMNS_UNKNOWN, self.unknown.clone()),
             (reasons::COLUMNS_TWICE, repeated.collect()),
             (reasons::COLUMNS_MISSING, missing.collect()),
         ]
@@ -78,14 +78,6 @@ impl HeaderFault {
 
     fn is_empty(&self) -> bool {
         self.unknown.is_empty() && self.repeated.is_empty() && self.missing.is_empty()
-    }
-}
-
-impl std::fmt::Display for HeaderFault {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let unknown = self.unknown.iter().map(|it| it.as_str().into()).collect();
-        let parts = Vec::from_iter(self.reasons(unknown).map(|it| it.to_string()));
-        formatter.write_str(&parts.join("; "))
     }
 }
 
@@ -216,10 +208,10 @@ fn check(
 ) -> Result<Vec<Target>, OpenFault> {
     let mut fault = HeaderFault::default();
     let mut unpaired: Vec<Target> = Vec::new();
-    let (mut columns, mut unknown) = (Vec::new(), Vec::new());
+    let mut columns = Vec::new();
     for (position, (name, target)) in (1..).zip(names.iter().zip(&mut targets)) {
         if target.is_none() && !name.is_empty() {
-            unknown.push(label(position, name, is_header));
+            fault.unknown.push(label(position, name, is_header));
         }
         let target = *target.get_or_insert(Target::Unnamed);
         if let Some(at) = unpaired.iter().position(|it| it.partner() == Some(target)) {
@@ -234,7 +226,6 @@ fn check(
             columns.push(*column);
         }
     }
-    fault.unknown = unknown.iter().map(ToString::to_string).collect();
     let count = |target| targets.iter().filter(|it| **it == Some(target)).count();
     if count(Target::Hamlet) > 1 {
         fault.repeated.push(Target::Hamlet.name());
@@ -253,7 +244,7 @@ fn check(
         }
     }
     if !fault.is_empty() {
-        return Err(OpenFault::Header(fault, unknown));
+        return Err(OpenFault::Header(fault));
     }
     // With mappings by position, a first row of data could otherwise pass for the header.
     let is_data = |(name, target): (&String, &Option<Target>)| {

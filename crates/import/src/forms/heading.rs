@@ -4,7 +4,7 @@ use std::io::BufRead;
 
 use super::names::{CONTINUED, Target};
 use super::{Column, OpenFault};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::Table;
 use crate::values::Font;
 

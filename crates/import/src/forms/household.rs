@@ -9,7 +9,7 @@ use banyan_wire::v1::Relation;
 use super::layout::Layout;
 use super::tally::Tally;
 use super::{Column, Form, RowFault, places, repair};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::values::{self, RELATIONS, same_words, units_of};
 
 /// Bounds the memory for a long file.

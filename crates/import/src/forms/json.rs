@@ -1,6 +1,6 @@
 //! One line of JSON Lines as a form.
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use banyan_io::internal::expansion;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;

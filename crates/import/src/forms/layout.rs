@@ -15,7 +15,7 @@ use super::placeholder::{
 use super::places::{self, Place};
 use super::tally::Tally;
 use super::{COLUMNS, Column, Form, OpenFault, RowFault, Settings, header, repair};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font, hamlet};
 

@@ -11,7 +11,7 @@ use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
 use super::{Column, Reader, Row, RowFault, Settings};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 
 /// The column of an export that holds each record's version and its time, as `NUMBER_TIME`.
 pub(super) const VERSION_COLUMN: &str = "record_version";
@@ -80,7 +80,7 @@ impl List {
                     text if let Some(read) = parse_version(text) => version = read,
                     _ => {
                         let fault = RowFault::of_row(reasons::RECORD_VERSION);
-                        row.content = Err(reader.refuse(vec![fault]));
+                        row.content = Err(vec![fault]);
                     }
                 }
             }

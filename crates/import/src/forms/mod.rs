@@ -8,7 +8,7 @@ mod collection;
 mod column;
 mod command;
 mod corrections;
-pub(crate) mod faults;
+mod faults;
 mod footer;
 mod form;
 mod header;
@@ -37,10 +37,10 @@ mod writer;
 pub use collection::Collection;
 pub use column::{COLUMNS, Column};
 pub use command::{column_of, command_of, parse_date};
-pub(crate) use faults::{OpenFault, RowFault};
+pub use faults::{OpenFault, RowFault};
 pub use form::Form;
 pub use header::{HeaderFault, Mapping};
-pub use reader::{LINE_BYTES_MAX, OpenError, Reader, Row};
+pub use reader::{LINE_BYTES_MAX, Reader, Row};
 pub use settings::{EthnicCodes, Settings, Supplied};
 pub use writer::Writer;
 
@@ -65,35 +65,6 @@ impl Format {
             "csv" => Some(Self::Csv),
             "jsonl" | "ndjson" | "json" => Some(Self::JsonLines),
             _ => None,
-        }
-    }
-}
-
-/// What is wrong with one field of one row. The message states the rule, never the value.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-pub struct FormFault {
-    /// Name of the column, or `row` where the line as a whole cannot be read.
-    pub column: String,
-    /// The rule that does not hold.
-    pub message: String,
-}
-
-impl FormFault {
-    /// A fault of one column.
-    #[must_use]
-    pub fn of(column: Column, message: impl Into<String>) -> Self {
-        Self {
-            column: column.name().to_owned(),
-            message: message.into(),
-        }
-    }
-
-    /// A fault of the line as a whole.
-    #[must_use]
-    pub fn of_row(message: impl Into<String>) -> Self {
-        Self {
-            column: "row".to_owned(),
-            message: message.into(),
         }
     }
 }

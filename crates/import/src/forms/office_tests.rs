@@ -7,7 +7,7 @@ use banyan_wire::v1;
 use rust_xlsxwriter::{ExcelDateTime, Format as Style, Workbook};
 
 use super::*;
-use crate::table::{Options, write_workbook};
+use crate::table::write_workbook;
 
 mod lists;
 
@@ -25,27 +25,27 @@ fn sample(name: &str) -> Vec<u8> {
 }
 
 /// Flags are written as on the command line, without the first hyphens.
-fn open<'a>(file: &'a [u8], flags: &[&str]) -> Result<Reader<&'a [u8]>, OpenError> {
-    let (mut options, mut settings) = (Options::default(), Settings::default());
+fn open<'a>(file: &'a [u8], flags: &[&str]) -> Result<Reader<&'a [u8]>, OpenFault> {
+    let mut settings = Settings::default();
     for flag in flags {
         match flag.split_once(' ').unwrap_or((flag, "")) {
             ("map", value) => settings.map.push(value.parse().unwrap()),
             ("set", value) => settings.supplied.push(value.parse().unwrap()),
             ("ethnic-codes", value) => settings.ethnic_codes = Some(value.parse().unwrap()),
             ("include-hidden", _) => settings.include_hidden = true,
-            ("encoding", value) => options.encoding = Some(value.into()),
-            ("sheet", value) => options.sheet = Some(value.into()),
+            ("encoding", value) => settings.table.encoding = Some(value.into()),
+            ("sheet", value) => settings.table.sheet = Some(value.into()),
             _ => panic!("{flag}"),
         }
     }
-    Reader::open_as(file, Format::Csv, &options, &settings, &|| false)
+    Reader::open(file, Format::Csv, &settings, &|| false)
 }
 
 fn read(file: impl AsRef<[u8]>, flags: &[&str]) -> Read {
     let mut reader = open(file.as_ref(), flags).unwrap();
     Read {
         rows: reader.by_ref().map(Result::unwrap).collect(),
-        notes: reader.notes().join("\n"),
+        notes: Vec::from_iter(reader.notes().iter().map(ToString::to_string)).join("\n"),
     }
 }
 
@@ -75,7 +75,9 @@ impl Read {
                     assert_eq!(value(it.data.unwrap()), *expected)
                 }
                 (Err(faults), Some(cause))
-                    if faults.iter().any(|it| it.message.contains(cause)) => {}
+                    if faults
+                        .iter()
+                        .any(|it| it.reason.to_string().contains(cause)) => {}
                 (other, _) => panic!("line {}: {other:?}", row.line),
             }
         }

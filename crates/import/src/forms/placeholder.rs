@@ -1,6 +1,6 @@
 //! Words and signs that stand for no value, or for the value above.
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;

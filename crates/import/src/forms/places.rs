@@ -5,7 +5,7 @@ use banyan_domain::internal::FaultReason;
 use super::placeholder::is_placeholder;
 use super::tally::Tally;
 use super::{COLUMNS, Column, Form, repair};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::values::{self, hamlet, units_of};
 
 /// A province, a district, a ward, the rest of the address and a country.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::{FaultReason, Release};
+use banyan_domain::internal::FaultReason;
 use banyan_wire::v1;
 
 use super::corrections::Copy;
@@ -15,10 +15,10 @@ use super::sections::{self, Divider};
 use super::sheets::{self, Sheets};
 use super::tally::Tally;
 use super::{
-    COLUMNS, Column, EthnicCodes, Form, FormFault, Format, HeaderFault, Mapping, OpenFault,
-    RowFault, Settings, command, faults, footer, header, json, placeholder, repair,
+    COLUMNS, Column, EthnicCodes, Form, Format, OpenFault, RowFault, Settings, command, footer,
+    header, json, placeholder, repair,
 };
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
 
@@ -26,23 +26,6 @@ use crate::values::{self, Font};
 pub const LINE_BYTES_MAX: usize = 64 * 1024;
 
 pub(super) const HIDDEN: FaultReason = reasons::HIDDEN;
-
-/// Why a file cannot be read as forms at all.
-#[derive(Debug, thiserror::Error)]
-pub enum OpenError {
-    /// The input failed.
-    #[error("{}", crate::reasons::HEADER_UNREAD)]
-    Io(#[from] io::Error),
-    /// The file holds nothing.
-    #[error("{}", crate::reasons::FILE_EMPTY)]
-    Empty,
-    /// The file or its header is unreadable, or does not fit the options.
-    #[error("{}", reasons::IN_FILE.with(&[.0]))]
-    Malformed(String),
-    /// The header's names do not fit.
-    #[error("{}", reasons::HEADER_FAULTS.with(&[.0]))]
-    Header(HeaderFault),
-}
 
 /// One row of a file.
 #[derive(Debug)]
@@ -58,7 +41,7 @@ pub struct Row {
     /// The form's number where it could be read, else empty.
     pub form_number: String,
     /// The command, or everything that is wrong with the row.
-    pub content: Result<v1::Command, Vec<FormFault>>,
+    pub content: Result<v1::Command, Vec<RowFault>>,
 }
 
 /// Reads rows. One bad line never disturbs its neighbours.
@@ -73,8 +56,6 @@ pub struct Reader<R: BufRead> {
     /// `None` for JSON and canonical CSV, whose rows are read alone.
     context: Option<Context>,
     notes: Vec<FaultReason>,
-    /// The faults of the row that was read last.
-    faults: Vec<RowFault>,
     tally: Tally,
     has_tall_header: bool,
     earlier_blank_rows: u64,
@@ -178,72 +159,19 @@ impl<R: BufRead> std::fmt::Debug for Reader<R> {
 }
 
 impl<R: BufRead> Reader<R> {
-    /// Starts reading; of a CSV file the header is read and checked at once.
+    /// Starts reading; of a CSV file the header is read and checked at once. Gives up on a workbook
+    /// once `stop` returns `true`, if the program has called [`crate::table::isolate_workbooks`].
     ///
     /// # Errors
-    /// [`OpenError`] if the header does not fit; nothing has been read as a row then.
-    pub fn open(input: R, format: Format) -> Result<Self, OpenError> {
-        Self::open_with(input, format, &Options::default(), &[])
-    }
-
-    /// [`Self::open`] with an encoding, a sheet or column mappings.
-    ///
-    /// # Errors
-    /// As [`Self::open`].
-    pub fn open_with(
+    /// The header does not fit; nothing has been read as a row then. An abandoned workbook is
+    /// reported as taking too long.
+    pub fn open(
         input: R,
         format: Format,
-        options: &Options,
-        map: &[Mapping],
-    ) -> Result<Self, OpenError> {
-        Self::open_until(input, format, options, map, &|| false)
-    }
-
-    /// [`Self::open_with`] that gives up on a workbook once `stop` returns `true`. It asks `stop`
-    /// only in a program that has called [`crate::table::isolate_workbooks`].
-    ///
-    /// # Errors
-    /// As [`Self::open`]. An abandoned workbook is reported as taking too long.
-    pub fn open_until(
-        input: R,
-        format: Format,
-        options: &Options,
-        map: &[Mapping],
-        stop: &dyn Fn() -> bool,
-    ) -> Result<Self, OpenError> {
-        let settings = Settings {
-            map: map.to_vec(),
-            ..Settings::default()
-        };
-        Self::open_as(input, format, options, &settings, stop)
-    }
-
-    /// [`Self::open_until`] with every setting.
-    ///
-    /// # Errors
-    /// As [`Self::open_until`].
-    pub fn open_as(
-        input: R,
-        format: Format,
-        options: &Options,
-        settings: &Settings,
-        stop: &dyn Fn() -> bool,
-    ) -> Result<Self, OpenError> {
-        Self::open_typed(input, format, options, settings, stop).map_err(Release::release)
-    }
-
-    /// [`Self::open_as`] with the reason of its error.
-    ///
-    /// # Errors
-    /// As [`Self::open_until`].
-    #[doc(hidden)]
-    pub fn open_typed(
-        input: R,
-        format: Format,
-        options: &Options,
         settings: &Settings,
         stop: &dyn Fn() -> bool,
     ) -> Result<Self, OpenFault> {
+        let options = &settings.table;
         let tables = Table::open_all(input, options, stop)?;
         let font = options.encoding.as_deref().and_then(Font::of_label);
         let is_name = |name: &str| header::target_of(name, &settings.map).is_some();
@@ -280,7 +208,6 @@ impl<R: BufRead> Reader<R> {
             settings: settings.clone(),
             layout,
             notes: sheets.notes,
-            faults: Vec::new(),
             tally: Tally::default(),
             has_tall_header: sheets.has_tall_header,
             earlier_blank_rows: 0,
@@ -298,12 +225,10 @@ impl<R: BufRead> Reader<R> {
         input: R,
         options: &Options,
         stop: &dyn Fn() -> bool,
-    ) -> Result<Vec<(String, Option<String>)>, OpenError> {
+    ) -> Result<Vec<(String, Option<String>)>, OpenFault> {
         let font = options.encoding.as_deref().and_then(Font::of_label);
         let is_name = |name: &str| Target::of_name(name).is_some();
-        let sheets =
-            Table::open_all(input, options, stop).and_then(|it| sheets::read(it, &is_name, font));
-        let names = sheets.map_err(Release::release)?.names;
+        let names = sheets::read(Table::open_all(input, options, stop)?, &is_name, font)?.names;
         Ok(names
             .iter()
             .map(|it| (it.clone(), Target::of_name(it).map(Target::name)))
@@ -340,27 +265,7 @@ impl<R: BufRead> Reader<R> {
 
     /// What the reader assumes in this file, and what it has skipped or reinterpreted so far.
     #[must_use]
-    pub fn notes(&self) -> Vec<String> {
-        self.notes_typed().iter().map(ToString::to_string).collect()
-    }
-
-    /// The faults of the row that was read last, with their reasons.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn faults(&self) -> &[RowFault] {
-        &self.faults
-    }
-
-    /// Refuses the row that was read last.
-    pub(super) fn refuse(&mut self, faults: Vec<RowFault>) -> Vec<FormFault> {
-        self.faults = faults;
-        faults::release(&self.faults)
-    }
-
-    /// [`Self::notes`] as codes with values.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn notes_typed(&self) -> Vec<FaultReason> {
+    pub fn notes(&self) -> Vec<FaultReason> {
         let (mut notes, layout) = (self.notes.clone(), &self.layout);
         for (position, (name, target)) in (1..).zip(layout.names.iter().zip(&layout.targets)) {
             match target {
@@ -676,7 +581,7 @@ impl<R: BufRead> Reader<R> {
             // A row that stands alone is read again if needed, which spares valid rows the copy.
             let copy = self.context.is_some().then(|| form.clone());
             // A valid row is sent exactly as written: its key must always carry the same command.
-            match (command::command_of_typed(form), copy) {
+            match (command::command_of(form), copy) {
                 (Ok(command), _) => Ok(command),
                 (Err(_), Some(form)) => repair::command_of(form),
                 (Err(_), None) => repair::command_of(self.read_counting(&mut Tally::default())?.0),
@@ -690,8 +595,6 @@ impl<R: BufRead> Reader<R> {
         {
             faults.push(RowFault::of_row(reasons::CUT_OFF));
         }
-        self.faults.clear();
-        let content = content.map_err(|faults| self.refuse(faults));
         let record = &self.table.record;
         Ok(Row {
             line: self.table.line(),

@@ -4,7 +4,7 @@ use banyan_domain::internal::FaultReason;
 use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, RowFault, command};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::values;
 
 pub(super) const AMBIGUOUS: FaultReason = reasons::DATE_ORDER;
@@ -32,7 +32,7 @@ pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
         }
     }
     keep_relation_text(&mut form);
-    let command = command::command_of_typed(form);
+    let command = command::command_of(form);
     if faults.is_empty() {
         return command;
     }
@@ -92,8 +92,8 @@ fn normalise(form: &Form, column: Column) -> Result<String, FaultReason> {
         "cmnd" => values::personal_number(text, 9)?,
         "mobile" => values::personal_number(text, 10)?,
         "nationalities" => text::countries(text).join(";"),
-        "ethnicity" => text::ETHNICITIES.code_typed(text)?,
-        "religion" => text::RELIGIONS.code_typed(text)?,
+        "ethnicity" => text::ETHNICITIES.code(text)?,
+        "religion" => text::RELIGIONS.code(text)?,
         _ => text::normalise(name, text)?,
     })
 }

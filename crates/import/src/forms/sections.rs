@@ -9,7 +9,7 @@ use super::heading::is_numbering;
 use super::layout::Layout;
 use super::names::Target;
 use super::placeholder::{simplified, tells_of_departure};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::{HEADER_NAMES_MIN, Table};
 use crate::values::{self, SEXES, YEARS, hamlet, same_words};
 

@@ -2,17 +2,20 @@
 
 use std::str::FromStr;
 
-use crate::reasons::typed as reasons;
 use banyan_domain::internal::FaultReason;
 use banyan_wire::text::{ETHNICITIES, ethnicity_of_1979};
 
 use super::names::Target;
 use super::{Column, Form, Mapping, RowFault};
+use crate::reasons;
+use crate::table::Options;
 
 /// How a table is read as forms.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Settings {
+    /// The encoding and the sheet.
+    pub table: Options,
     /// Columns to read as other columns, or to ignore.
     pub map: Vec<Mapping>,
     /// Values for empty cells, and for columns that the table lacks.

@@ -8,7 +8,7 @@ use banyan_domain::internal::FaultReason;
 use super::heading::{self, Heading, is_numbering};
 use super::names::Target;
 use super::{OpenFault, sections};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::table::Table;
 use crate::values::{Font, same_words};
 

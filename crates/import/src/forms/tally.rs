@@ -2,7 +2,7 @@
 
 use banyan_domain::internal::FaultReason;
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 
 #[derive(Default)]
 pub(super) struct Tally(Vec<(FaultReason, u64)>);

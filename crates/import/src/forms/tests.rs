@@ -3,16 +3,19 @@
 use banyan_wire::v1;
 
 use super::*;
-use crate::table::{Options, write_workbook};
+use crate::table::write_workbook;
 
 const HEADER: &str = "form_number,office,family_name,middle_name,given_name,birth_date,sex,birth_registration_province";
 const ROW: &str = "P-1,CA.01,Lò,Thị,Na,1987-04-05,female,01";
 
-type Content = Result<v1::Command, Vec<FormFault>>;
+type Content = Result<v1::Command, Vec<RowFault>>;
 
-fn read(file: impl AsRef<[u8]>, map: &[&str]) -> Result<Vec<Content>, OpenError> {
-    let map: Vec<Mapping> = map.iter().map(|text| text.parse().unwrap()).collect();
-    let reader = Reader::open_with(file.as_ref(), Format::Csv, &Options::default(), &map)?;
+fn read(file: impl AsRef<[u8]>, map: &[&str]) -> Result<Vec<Content>, OpenFault> {
+    let settings = Settings {
+        map: map.iter().map(|text| text.parse().unwrap()).collect(),
+        ..Settings::default()
+    };
+    let reader = Reader::open(file.as_ref(), Format::Csv, &settings, &|| false)?;
     Ok(reader.map(|row| row.unwrap().content).collect())
 }
 
@@ -77,9 +80,7 @@ fn office_values_equal_clean_ones() {
             ethnic_codes: Some(EthnicCodes::Qcvn),
             ..Settings::default()
         };
-        let (options, stop) = (Options::default(), || false);
-        let mut coded =
-            Reader::open_as(file.as_bytes(), Format::Csv, &options, &settings, &stop).unwrap();
+        let mut coded = Reader::open(file.as_bytes(), Format::Csv, &settings, &|| false).unwrap();
         let clean = coded.next().unwrap().unwrap().content.unwrap();
         assert_eq!(with("ethnicity", typed), Ok(clean), "{typed}");
     }
@@ -108,7 +109,7 @@ fn unclear_values_are_refused_with_column_and_cause() {
     ] {
         let fault = with(columns, typed).unwrap_err().remove(0);
         assert!(
-            columns.ends_with(&fault.column) && fault.message.contains(cause),
+            columns.ends_with(&fault.column) && fault.reason.to_string().contains(cause),
             "{typed}: {fault:?}"
         );
     }
@@ -138,7 +139,12 @@ fn office_layouts_equal_the_clean_file() {
 
 #[test]
 fn data_is_never_dropped_silently() {
-    assert!(with("", "x").unwrap_err()[0].message.contains("column 9"));
+    assert!(
+        with("", "x").unwrap_err()[0]
+            .reason
+            .to_string()
+            .contains("column 9")
+    );
     assert!(read(format!("{ROW}\n{HEADER}\n{ROW}\n"), &[]).is_err());
     assert!(read(format!("{HEADER},Họ tên\n"), &[]).is_err());
 }
@@ -159,7 +165,8 @@ fn a_valid_row_is_sent_as_written() {
 #[test]
 fn a_row_reads_the_same_after_resuming_and_from_a_workbook() {
     let file = format!("{HEADER}\n,,,\n{ROW}\n,,,\n={ROW}\n");
-    let open = || Reader::open(file.as_bytes(), Format::Csv).unwrap();
+    let open =
+        || Reader::open(file.as_bytes(), Format::Csv, &Default::default(), &|| false).unwrap();
     let last = open().last().unwrap().unwrap();
     let mut resumed = open();
     resumed.skip_rows(1).unwrap();

@@ -3,7 +3,7 @@
 use super::placeholder::{is_in, is_placeholder, names_nobody, simplified};
 use super::tally::Tally;
 use super::{Column, Form};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 
 const COMMON_FAMILY_NAMES: &str =
     "nguyễn|trần|lê|phạm|hoàng|huỳnh|phan|vũ|võ|đặng|bùi|đỗ|hồ|ngô|dương|lý";

@@ -6,7 +6,7 @@ use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use super::sheet::Sheet;
 use super::{LINE_BYTES_MAX, OpenFault, Options, child, workbook};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use crate::values::Font;
 
 /// Enough for the longest line and its line end.

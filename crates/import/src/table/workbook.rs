@@ -2,7 +2,7 @@
 
 use std::io::{self, Cursor, Read as _};
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use banyan_domain::internal::FaultReason;
 use calamine::{Reader as _, SheetType, SheetVisible, Xlsx};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};

@@ -9,7 +9,7 @@ use super::hamlet::{
 use super::place::{Lookup, split_address};
 use super::unit::{AFTER, BEFORE, Miss, has_kind, overlap};
 use super::{country, is_digits};
-use crate::reasons::typed as reasons;
+use crate::reasons;
 
 /// A province, a district and a ward, each a name, a code or empty.
 pub(crate) type Units<'a> = [&'a str; 3];

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use crate::reasons::typed as reasons;
+use crate::reasons;
 use banyan_domain::internal::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -298,7 +298,7 @@ fn plan(
             Step::Answer(answer) => batch.answer(answer),
             Step::Submit(envelope, _) => batch.propose(*envelope),
         },
-        Err(faults) => batch.answer(Answer::Error(ErrorDetail::of_faults(&faults))),
+        Err(faults) => batch.answer(Answer::Error(ErrorDetail::invalid_fields(&faults))),
     }
     Ok(())
 }

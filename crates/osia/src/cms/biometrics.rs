@@ -108,21 +108,16 @@ impl Images {
             all.add(item)
                 .map_err(|rule| Error::invalid(&format!("biometricData[{index}]"), rule))?;
         }
-        let faults = if is_small_child {
-            // OSIA has no `presence` that means too young.
-            if all.capture.finger_count() == 0 {
-                for position in (1..=10).filter_map(ImagePosition::from_code) {
-                    all.capture
-                        .missing
-                        .entry(position)
-                        .or_insert(MissingReason::TooYoung);
-                }
+        // OSIA has no `presence` that means too young.
+        if is_small_child && all.capture.finger_count() == 0 {
+            for position in (1..=10).filter_map(ImagePosition::from_code) {
+                all.capture
+                    .missing
+                    .entry(position)
+                    .or_insert(MissingReason::TooYoung);
             }
-            all.capture.faults_without_portrait()
-        } else {
-            all.capture.faults()
-        };
-        match faults.as_slice() {
+        }
+        match all.capture.faults(!is_small_child).as_slice() {
             [] => Ok(Some(all)),
             faults => Err(ErrorDetail::invalid_fields(faults).into()),
         }

@@ -83,7 +83,7 @@ pub(super) fn parse_times(
 pub(crate) fn parse_person(faults: &mut Faults, pin: &str) -> Option<PersonRef> {
     Some(pin)
         .filter(|pin| !pin.is_empty())
-        .and_then(|pin| faults.take("pin", PersonRef::parse_typed(pin)))
+        .and_then(|pin| faults.take("pin", PersonRef::parse(pin)))
 }
 
 pub(super) fn check_outcome(faults: &mut Faults, outcome: &str, known: &[&str]) {

@@ -23,8 +23,7 @@ fn record(
     context: &CallContext,
     pin: &str,
 ) -> Result<PersonVersion, ErrorDetail> {
-    let whose =
-        PersonRef::parse_typed(pin).map_err(|it| ErrorDetail::of_faults(&[it.at("pin")]))?;
+    let whose = PersonRef::parse(pin).map_err(|it| ErrorDetail::invalid_fields(&[it.at("pin")]))?;
     let (units, actor, day) = (reading.units()?, context.actor(), reading.day());
     match reading.read(|view| view.get_by(&whose))? {
         Some(it) if is_found(&whose, judge(units, actor, Action::ReadPerson, &it, day)?) => Ok(it),

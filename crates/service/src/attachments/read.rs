@@ -59,7 +59,7 @@ pub(crate) async fn get_attachment(
     let purpose = faults.purpose(&request.purpose);
     let (Some(id), Some(purpose)) = (faults.take("id", AttachmentId::parse(&request.id)), purpose)
     else {
-        return Err(ErrorDetail::of_faults(&faults.0));
+        return Err(ErrorDetail::invalid_fields(&faults.0));
     };
     let reading = service.open_reading(context, None).await?;
     let (person, actor) = (record(&reading, context, &request.pin)?, context.actor());

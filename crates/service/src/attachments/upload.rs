@@ -100,5 +100,5 @@ fn unusable(refusal: Refusal) -> ErrorDetail {
         Refusal::Encrypted => "attachment.encrypted",
         Refusal::Active => "attachment.active",
     };
-    ErrorDetail::of_faults(&[Fault::new("content", refusal.to_string())]).because(reason, &[])
+    ErrorDetail::invalid_fields(&[Fault::new("content", refusal.to_string())]).because(reason, &[])
 }

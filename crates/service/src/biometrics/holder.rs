@@ -22,11 +22,11 @@ pub(crate) async fn verify_card_holder(
     request: &v1::VerifyCardHolderRequest,
 ) -> Result<v1::VerifyCardHolderResponse> {
     let mut faults = Faults::default();
-    let pin = faults.take("pin", Pin::parse_typed(&request.pin));
-    let office = faults.take("office", Office::new_typed(&request.office));
-    let reason = faults.take("reason", Reason::optional_typed(&request.reason));
+    let pin = faults.take("pin", Pin::parse(&request.pin));
+    let office = faults.take("office", Office::new(&request.office));
+    let reason = faults.take("reason", Reason::optional(&request.reason));
     let (Some(pin), Some(office), Some(reason)) = (pin, office, reason) else {
-        return Err(v1::ErrorDetail::of_faults(&faults.0));
+        return Err(v1::ErrorDetail::invalid_fields(&faults.0));
     };
     if request.images.is_empty() == reason.is_none() {
         return Err(invalid("images", reasons::PRINTS_OR_EXCUSE));

@@ -21,7 +21,7 @@ const CANDIDATES_MAX: usize = 100;
 const UNENROLLED_MAX: u64 = 2 * super::matcher::SCREENING_CONCURRENCY_MAX as u64;
 
 pub(super) fn invalid(field: &str, rule: impl Into<FaultReason>) -> ErrorDetail {
-    ErrorDetail::of_faults(&[Fault::new(field, rule)])
+    ErrorDetail::invalid_fields(&[Fault::new(field, rule)])
 }
 
 /// Validates prints of single fingers. Position 0 stands for an unknown finger.

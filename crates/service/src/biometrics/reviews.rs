@@ -28,7 +28,7 @@ pub(crate) async fn list_biometric_reviews(
         return Err(denied(context.actor(), Denial::Role));
     }
     let mut faults = Faults::default();
-    let pin = given(&*request.pin).and_then(|pin| faults.take("pin", Pin::parse_typed(pin)));
+    let pin = given(&*request.pin).and_then(|pin| faults.take("pin", Pin::parse(pin)));
     let limit = faults.limit("limit", request.limit, FILES_MAX, FILES_MAX);
     let purpose = faults.purpose(&request.purpose).flatten();
     faults.none(())?;

@@ -81,7 +81,7 @@ async fn open_file(
     context: &CallContext,
     id: u64,
 ) -> Result<(Viewer, Card), ErrorDetail> {
-    let unknown = || ErrorDetail::of_faults(&[Fault::new("card", reasons::CARD_FILE)]);
+    let unknown = || ErrorDetail::invalid_fields(&[Fault::new("card", reasons::CARD_FILE)]);
     let id = given(id).map(CardId).ok_or_else(unknown)?;
     let viewer = Viewer::new(service, context, service.open_reading(context, None).await?);
     match viewer.reading.read(|view| view.card(id))? {
@@ -164,7 +164,7 @@ pub(crate) async fn decode_apart<T: Send + 'static>(
     decode: fn(&[v1::CardImage]) -> Result<T, ErrorDetail>,
 ) -> Result<T, ErrorDetail> {
     let images = images.to_vec();
-    let undecodable = || ErrorDetail::of_faults(&[Fault::new("images", reasons::UNDECODABLE)]);
+    let undecodable = || ErrorDetail::invalid_fields(&[Fault::new("images", reasons::UNDECODABLE)]);
     run_decoder(move || decode(&images))
         .await
         .ok_or_else(undecodable)?

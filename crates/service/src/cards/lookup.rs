@@ -10,8 +10,7 @@ use banyan_domain::{
 use banyan_storage::ReadView;
 use banyan_wire::cards::{event_to_wire, given};
 use banyan_wire::person::{
-    birth_date_from_wire_typed, birth_date_to_wire, date_from_wire_typed, date_to_wire,
-    name_to_wire,
+    birth_date_from_wire, birth_date_to_wire, date_from_wire, date_to_wire, name_to_wire,
 };
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -34,7 +33,7 @@ fn parse(pin: &str, number: u64, purpose: &str) -> Result<(Option<Pin>, Purpose)
         return Err(incomplete("a PIN or a card's number is required"));
     }
     let mut faults = Faults::default();
-    let pin = given(pin).and_then(|pin| faults.take("pin", Pin::parse_typed(pin)));
+    let pin = given(pin).and_then(|pin| faults.take("pin", Pin::parse(pin)));
     let purpose = faults.purpose(purpose).flatten();
     faults.none((pin, purpose))
 }
@@ -221,10 +220,10 @@ pub(crate) async fn get_card_status(
     let mut faults = Faults::default();
     let issued = request
         .issued
-        .and_then(|day| faults.take_all(date_from_wire_typed(&day, "issued")));
+        .and_then(|day| faults.take_all(date_from_wire(&day, "issued")));
     let born = request
         .birth_date
-        .and_then(|day| faults.take_all(birth_date_from_wire_typed(&day, "birth_date")));
+        .and_then(|day| faults.take_all(birth_date_from_wire(&day, "birth_date")));
     if request.full_name.len() > NAME_BYTES_MAX {
         let rule = format!("must have at most {NAME_BYTES_MAX} bytes");
         faults.0.push(Fault::new("full_name", rule));

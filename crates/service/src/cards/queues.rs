@@ -11,7 +11,7 @@ use banyan_domain::{
 use banyan_storage::ReadView;
 use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
 use banyan_wire::cards::given;
-use banyan_wire::person::{date_from_wire_typed, date_to_wire};
+use banyan_wire::person::{date_from_wire, date_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::viewer::Viewer;
@@ -65,7 +65,7 @@ impl Query {
                 .push(Fault::new("province", "cannot be combined with `office`"));
         }
         let province = |text| {
-            let area = AreaCode::Province(ProvinceCode::new_typed(text)?);
+            let area = AreaCode::Province(ProvinceCode::new(text)?);
             units.knows(area).then_some(area).ok_or(reasons::PROVINCE)
         };
         let cursor = |text: &str| {
@@ -77,12 +77,12 @@ impl Query {
             states,
             signer,
             office: given(&*request.office)
-                .and_then(|text| faults.take("office", Office::new_typed(text))),
+                .and_then(|text| faults.take("office", Office::new(text))),
             province: given(&*request.province)
                 .and_then(|text| faults.take("province", province(text))),
             before: request
                 .before
-                .and_then(|day| faults.take_all(date_from_wire_typed(&day, "before"))),
+                .and_then(|day| faults.take_all(date_from_wire(&day, "before"))),
             from: given(&*request.cursor)
                 .and_then(|text| faults.take("cursor", cursor(text).ok_or_else(malformed))),
             limit: faults.limit("limit", request.limit, 100, 1_000),

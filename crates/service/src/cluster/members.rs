@@ -41,7 +41,7 @@ pub(crate) async fn change_members(
         // The name itself is not told: it is typed by somebody who knows which cluster this is.
         let rule = "must be the name of this cluster in full, or empty";
         let fault = Fault::new("override_goal", rule);
-        return Err(ErrorDetail::of_faults(&[fault]));
+        return Err(ErrorDetail::invalid_fields(&[fault]));
     }
     if !service.consensus.status().initialized {
         return Err(not_formed());
@@ -276,7 +276,7 @@ fn parsed(change: Option<Change>) -> Result<(MemberChange, Option<MemberSite>), 
         Some(Change::RemoveNodeId(node)) => MemberChange::Remove(NodeId(node)),
         None => {
             let rule = "names no change, or one that this version does not know";
-            return Err(ErrorDetail::of_faults(&[Fault::new("change", rule)]));
+            return Err(ErrorDetail::invalid_fields(&[Fault::new("change", rule)]));
         }
     };
     faults.none((change, site))

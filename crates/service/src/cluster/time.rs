@@ -234,7 +234,7 @@ fn features(service: &Service) -> Option<Features> {
 }
 
 fn refusal(rule: String) -> ErrorDetail {
-    ErrorDetail::of_faults(&[Fault::new("today", rule)])
+    ErrorDetail::invalid_fields(&[Fault::new("today", rule)])
 }
 
 fn text(time_ms: i64) -> String {

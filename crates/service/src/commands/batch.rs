@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::policy::{Authorised, Denial, authorise};
 use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, FeatureLevel, ImportId, UnitsOn};
-use banyan_wire::command::{command_from_wire_typed, fingerprint, key_from_wire};
-use banyan_wire::errors::{Code, faults_to_wire};
+use banyan_wire::command::{command_from_wire, fingerprint, key_from_wire};
+use banyan_wire::errors::{Code, fault_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{BatchAnswer, ErrorDetail, SubmitBatchRequest, SubmitRequest};
 
@@ -87,7 +87,7 @@ pub(crate) fn parse(
 ) -> Result<Envelope, ErrorDetail> {
     // Its age is judged in apply alone, by replicated time: this node's clock may be wrong.
     let key = key_from_wire(&request.idempotency_key).map_err(|fault| ErrorDetail {
-        faults: faults_to_wire(std::slice::from_ref(&fault)),
+        faults: vec![fault_to_wire(&fault)],
         ..ErrorDetail::new(Code::IdempotencyKeyInvalid, fault.to_string())
     })?;
     let command = request
@@ -96,7 +96,7 @@ pub(crate) fn parse(
         .filter(|command| command.kind.is_some())
         .ok_or_else(|| ErrorDetail::new(Code::CommandMissing, "the submission holds no command"))?;
     let (head, parsed) =
-        command_from_wire_typed(command).map_err(|faults| ErrorDetail::of_faults(&faults))?;
+        command_from_wire(command).map_err(|faults| ErrorDetail::invalid_fields(&faults))?;
     Ok(Envelope {
         actor: actor.clone(),
         key,
@@ -118,10 +118,8 @@ pub fn prepare_all<'a>(
 }
 
 pub(crate) fn parse_import(id: &str) -> Result<Option<ImportId>, ErrorDetail> {
-    let import = (!id.is_empty())
-        .then(|| ImportId::parse_typed(id))
-        .transpose();
-    import.map_err(|fault| ErrorDetail::of_faults(&[fault.at("import_id")]))
+    let import = (!id.is_empty()).then(|| ImportId::parse(id)).transpose();
+    import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]))
 }
 
 /// [`prepare_all`] for a batch that may be part of an import.

@@ -22,7 +22,7 @@ pub(crate) async fn issue_confirmation(
 ) -> Result<Logged<v1::IssueConfirmationResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
-    let pin = faults.take("pin", Pin::parse_typed(&request.pin));
+    let pin = faults.take("pin", Pin::parse(&request.pin));
     let pin = faults
         .none(pin)?
         .ok_or_else(|| incomplete("a pin is required"))?;

@@ -8,8 +8,8 @@ use banyan_domain::{
 };
 use banyan_wire::cards::given;
 use banyan_wire::person::{
-    Slot, birth_date_from_wire_typed, date_from_wire_typed, name_from_wire_typed,
-    person_data_to_wire, place_from_wire_typed, select, slot,
+    Slot, birth_date_from_wire, date_from_wire, name_from_wire, person_data_to_wire,
+    place_from_wire, select, slot,
 };
 use banyan_wire::v1;
 
@@ -49,7 +49,7 @@ impl Claims {
             checks.push((rank(FieldKind::Date), Field::LifeStatus, check));
         }
         if let Some(date) = &request.claimed_death_date {
-            let parsed = birth_date_from_wire_typed(date, "claimed_death_date");
+            let parsed = birth_date_from_wire(date, "claimed_death_date");
             if let Some(date) = faults.take_all(parsed) {
                 let check: Check = Box::new(move |it, _| it.death_date() == Some(date));
                 checks.push((rank(FieldKind::Date), Field::DeathDate, check));
@@ -126,13 +126,13 @@ fn check(info: &FieldInfo, claimed: &v1::PersonData, faults: &mut Faults) -> Opt
     let mut claimed = given(only(claimed.clone()))?;
     let agrees: ValueCheck = match slot(&mut claimed, field) {
         Slot::Name(name) => {
-            let name = faults.take_all(name_from_wire_typed(name.as_ref()?, &path))?;
+            let name = faults.take_all(name_from_wire(name.as_ref()?, &path))?;
             Box::new(
                 move |held, rules| matches!(held, FieldValue::Name(held) if names_match(held, &name, rules.fold_names)),
             )
         }
         Slot::Date(date) => {
-            let date = faults.take_all(birth_date_from_wire_typed(date.as_ref()?, &path))?;
+            let date = faults.take_all(birth_date_from_wire(date.as_ref()?, &path))?;
             Box::new(move |held, _| held == FieldValue::Date(date))
         }
         Slot::Countries(codes) => {
@@ -164,14 +164,12 @@ fn relative(
     claimed: v1::RelatedPerson,
 ) -> Option<ValueCheck> {
     let path = |part| format!("{path}.{part}");
-    let name = name_from_wire_typed(&claimed.name.unwrap_or_default(), &path("name"));
+    let name = name_from_wire(&claimed.name.unwrap_or_default(), &path("name"));
     let name = faults.take_all(name);
-    let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse_typed(&it)));
-    let cmnd =
-        given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse_typed(&it)));
+    let pin = given(claimed.pin).and_then(|it| faults.take(&path("pin"), Pin::parse(&it)));
+    let cmnd = given(claimed.cmnd).and_then(|it| faults.take(&path("cmnd"), Cmnd::parse(&it)));
     let country = given(claimed.nationality);
-    let country =
-        country.and_then(|it| faults.take(&path("nationality"), CountryCode::new_typed(&it)));
+    let country = country.and_then(|it| faults.take(&path("nationality"), CountryCode::new(&it)));
     let name = name?;
     Some(Box::new(move |held, rules| {
         let FieldValue::Relative(Some(held)) = held else {
@@ -198,9 +196,8 @@ fn stay(faults: &mut Faults, path: &str, claimed: v1::TemporaryStay) -> Option<V
         until,
         absence,
     } = claimed;
-    let [from, until] = [("from", from), ("until", until)].map(|(part, date)| {
-        faults.take_all(date_from_wire_typed(&date?, &format!("{path}.{part}")))
-    });
+    let [from, until] = [("from", from), ("until", until)]
+        .map(|(part, date)| faults.take_all(date_from_wire(&date?, &format!("{path}.{part}"))));
     let is_there = place(faults, path, &at.unwrap_or_default())?;
     Some(Box::new(move |held, rules| {
         matches!(held, FieldValue::Stay(Some(it)) if (from.is_none() || from == it.from())
@@ -211,7 +208,7 @@ fn stay(faults: &mut Faults, path: &str, claimed: v1::TemporaryStay) -> Option<V
 }
 
 fn place(faults: &mut Faults, path: &str, claimed: &v1::Place) -> Option<ValueCheck> {
-    let place = faults.take_all(place_from_wire_typed(claimed, path))?;
+    let place = faults.take_all(place_from_wire(claimed, path))?;
     if areas(&place).next().is_none() && !place.is_abroad() {
         faults
             .0

@@ -27,7 +27,7 @@ pub(crate) async fn list_corrections(
     request: &v1::ListCorrectionsRequest,
 ) -> Result<Logged<Page>, ErrorDetail> {
     let mut faults = Faults::default();
-    let pin = given(request.pin.as_str()).and_then(|pin| faults.take("pin", Pin::parse_typed(pin)));
+    let pin = given(request.pin.as_str()).and_then(|pin| faults.take("pin", Pin::parse(pin)));
     let limit = faults.limit("limit", request.limit, PAGE_MAX, PAGE_MAX);
     let purpose = faults.purpose(&request.purpose).flatten();
     faults.none(())?;

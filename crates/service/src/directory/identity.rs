@@ -7,7 +7,7 @@ use banyan_domain::{
     BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, VersionNumber, View, ViewFault,
 };
 use banyan_wire::errors::Code;
-use banyan_wire::person::{birth_date_from_wire_typed, name_from_wire_typed};
+use banyan_wire::person::{birth_date_from_wire, name_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::pipeline::consistency::ReadSnapshot;
@@ -30,8 +30,8 @@ impl Identity {
         faults: &mut Faults,
     ) -> Self {
         let (pin, cmnd) = match (pin, cmnd) {
-            (pin, "") => (faults.take("pin", Pin::parse_typed(pin)), None),
-            ("", cmnd) => (None, faults.take("cmnd", Cmnd::parse_typed(cmnd))),
+            (pin, "") => (faults.take("pin", Pin::parse(pin)), None),
+            ("", cmnd) => (None, faults.take("cmnd", Cmnd::parse(cmnd))),
             _ => {
                 let rule = "cannot be combined with `pin`; to check it, use `claimed.cmnd`";
                 faults.0.push(Fault::new("cmnd", rule));
@@ -41,8 +41,8 @@ impl Identity {
         Self {
             pin,
             cmnd,
-            name: name.and_then(|it| faults.take_all(name_from_wire_typed(it, "name"))),
-            born: born.and_then(|it| faults.take_all(birth_date_from_wire_typed(it, "birth_date"))),
+            name: name.and_then(|it| faults.take_all(name_from_wire(it, "name"))),
+            born: born.and_then(|it| faults.take_all(birth_date_from_wire(it, "birth_date"))),
         }
     }
 

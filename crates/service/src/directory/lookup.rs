@@ -4,7 +4,7 @@ use banyan_domain::directory::{DirectoryView as _, EntryKind};
 use banyan_domain::internal::FaultReason;
 use banyan_domain::{VersionNumber, View as _};
 use banyan_wire::cards::given;
-use banyan_wire::directory::{entry_id_typed, version_to_wire};
+use banyan_wire::directory::{entry_id, version_to_wire};
 use banyan_wire::person::{pin_to_wire, role_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -48,7 +48,7 @@ pub(crate) async fn list_directory(
     request: &v1::ListDirectoryRequest,
 ) -> Result<v1::ListDirectoryResponse, ErrorDetail> {
     let mut faults = Faults::default();
-    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id_typed(id)));
+    let id = given(request.id.as_str()).and_then(|id| faults.take("id", entry_id(id)));
     let limit = faults.limit("limit", request.limit, PAGE_MAX, PAGE_MAX);
     let from = given(request.cursor.as_str())
         .filter(|_| id.is_some())

@@ -8,10 +8,10 @@ use banyan_domain::directory::SharedField;
 use banyan_domain::internal::{Reading, read};
 use banyan_domain::{CalendarDate, Cmnd, PersonId, PersonVersion, Pin, ViewFault};
 use banyan_storage::ReadView;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::person::{
-    birth_date_to_wire, date_from_wire_typed, date_to_wire, person_data_to_wire, select,
+    birth_date_to_wire, date_from_wire, date_to_wire, person_data_to_wire, select,
 };
 use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 
@@ -32,7 +32,7 @@ pub(crate) async fn query_person(
     request: &QueryPersonRequest,
 ) -> Result<Logged<QueryPersonResponse>, ErrorDetail> {
     let mut faults = Faults::default();
-    let id = faults.take("purpose", entry_id_typed(&request.purpose));
+    let id = faults.take("purpose", entry_id(&request.purpose));
     let stated = id.and_then(|id| faults.purpose(id.as_str())).flatten();
     let identity = Identity::parse(
         (&request.pin, &request.cmnd),
@@ -40,11 +40,11 @@ pub(crate) async fn query_person(
         request.birth_date.as_ref(),
         &mut faults,
     );
-    let fields = request.fields.iter().map(|it| SharedField::parse_typed(it));
+    let fields = request.fields.iter().map(|it| SharedField::parse(it));
     let fields: BTreeSet<_> = faults.take("fields", fields.collect()).unwrap_or_default();
     let claims = Claims::parse(request, &mut faults);
     let issued = request.card.and_then(|it| it.issued);
-    let issued = issued.and_then(|it| faults.take_all(date_from_wire_typed(&it, "card.issued")));
+    let issued = issued.and_then(|it| faults.take_all(date_from_wire(&it, "card.issued")));
     faults.none(())?;
 
     let reading = service

@@ -36,7 +36,7 @@ pub(crate) async fn issue_document(
 ) -> Result<Logged<v1::IssueDocumentResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
-    let whose = faults.take("pin", PersonRef::parse_typed(&request.pin));
+    let whose = faults.take("pin", PersonRef::parse(&request.pin));
     let kind = KINDS.iter().find(|it| it.name == request.kind);
     if kind.is_none() {
         let names = Vec::from_iter(KINDS.iter().map(|it| it.name)).join(", ");

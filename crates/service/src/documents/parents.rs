@@ -132,7 +132,7 @@ pub(crate) async fn list_parent_bars(
 ) -> Result<Logged<v1::ListParentBarsResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose).flatten();
-    let whose = faults.take("pin", PersonRef::parse_typed(&request.pin));
+    let whose = faults.take("pin", PersonRef::parse(&request.pin));
     let whose = faults
         .none(whose)?
         .ok_or_else(|| incomplete("a pin is required"))?;

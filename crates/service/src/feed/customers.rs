@@ -58,11 +58,11 @@ pub(crate) async fn change_customers(
         });
     }
     for (at, pin) in request.remove.iter().enumerate() {
-        removed.push(match Pin::parse_typed(pin) {
+        removed.push(match Pin::parse(pin) {
             Ok(pin) => Ok(batch.remove(pin)?),
             Err(it) => Err((
                 "invalid",
-                ErrorDetail::of_faults(&[it.at(format!("remove[{at}]"))]),
+                ErrorDetail::invalid_fields(&[it.at(format!("remove[{at}]"))]),
             )),
         });
     }

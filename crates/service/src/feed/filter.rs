@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use banyan_domain::directory::{DirectoryView as _, EntryKind, FeedGrant, SharedField};
 use banyan_domain::{AreaCode, EventKind, Role};
 use banyan_wire::cards::given;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::FeedName;
 use banyan_wire::v1::ErrorDetail;
@@ -44,16 +44,16 @@ pub(super) struct Scope {
 
 impl Filter {
     pub(super) fn parse(faults: &mut Faults, purpose: &str, kinds: &[String], area: &str) -> Self {
-        faults.take("purpose", entry_id_typed(purpose));
+        faults.take("purpose", entry_id(purpose));
         Self {
             purpose: purpose.to_owned(),
             kinds: faults
                 .take(
                     "kinds",
-                    kinds.iter().map(|it| EventKind::parse_typed(it)).collect(),
+                    kinds.iter().map(|it| EventKind::parse(it)).collect(),
                 )
                 .unwrap_or_default(),
-            area: given(area).and_then(|it| faults.take("area", AreaCode::parse_typed(it))),
+            area: given(area).and_then(|it| faults.take("area", AreaCode::parse(it))),
         }
     }
 

@@ -5,7 +5,7 @@ use banyan_domain::internal::Feature;
 use banyan_domain::policy::Denial;
 use banyan_domain::{PersonVersion, View, ViewFault};
 use banyan_storage::ReadView;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
 use banyan_wire::v1::{self, ErrorDetail, FollowerAction};
 
@@ -135,8 +135,8 @@ pub(crate) async fn change_follower(
     let actor = context.actor();
     let own = actor.citizen().ok_or_else(|| denied(actor, Denial::Role))?;
     let mut faults = Faults::default();
-    faults.take("organisation", entry_id_typed(&request.organisation));
-    faults.take("purpose", entry_id_typed(&request.purpose));
+    faults.take("organisation", entry_id(&request.organisation));
+    faults.take("purpose", entry_id(&request.purpose));
     let list = faults.none(FeedName {
         organisation: request.organisation.clone(),
         id: request.purpose.clone(),

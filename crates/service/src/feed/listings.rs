@@ -10,7 +10,7 @@ use banyan_domain::{
     View as _, ViewFault,
 };
 use banyan_storage::ReadView;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredListing, feed_update::Change,
@@ -43,7 +43,7 @@ pub(crate) fn require_period(service: &Service, envelope: &Envelope) -> Result<(
         && Feature::ListingsEnd.is_on(service.read_local(|view| view.features())?)
     {
         let fault = reasons::LISTING_PERIOD.at("entry.terms.listing_days");
-        return Err(ErrorDetail::of_faults(&[fault]));
+        return Err(ErrorDetail::invalid_fields(&[fault]));
     }
     Ok(())
 }
@@ -152,7 +152,7 @@ pub(crate) async fn list_customers(
         "" => PersonId(0),
         cursor => record_of_alias(&counters, cursor).ok_or_else(|| {
             let rule = "must be the cursor of an earlier page";
-            ErrorDetail::of_faults(&[Fault::new("cursor", rule)])
+            ErrorDetail::invalid_fields(&[Fault::new("cursor", rule)])
         })?,
     };
     let read = move || {
@@ -197,9 +197,10 @@ fn any_list(
     request: &v1::ListCustomersRequest,
 ) -> Result<(Grant, FeedName), ErrorDetail> {
     let mut faults = Faults::default();
-    faults.take("organisation", entry_id_typed(&request.organisation));
+    faults.take("organisation", entry_id(&request.organisation));
     faults.none(())?;
-    let unknown = |field| ErrorDetail::of_faults(&[Fault::new(field, "is not in the directory")]);
+    let unknown =
+        |field| ErrorDetail::invalid_fields(&[Fault::new(field, "is not in the directory")]);
     let kind = banyan_domain::directory::EntryKind::Organisation;
     if service
         .directory_title(kind, &request.organisation)

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use banyan_domain::internal::{Fault, Feature, edition_of};
 use banyan_domain::policy::Denial;
 use banyan_domain::{FeatureLevel, Role, View};
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{FeedName, StoredSubscription, feed_update::Change};
 use banyan_wire::v1::{
     self, ChangeSubscriptionRequest, ChangeSubscriptionResponse, ErrorDetail,
@@ -124,14 +124,14 @@ fn name(
     request: &ChangeSubscriptionRequest,
 ) -> Result<FeedName, ErrorDetail> {
     let mut faults = Faults::default();
-    faults.take("id", entry_id_typed(&request.id));
+    faults.take("id", entry_id(&request.id));
     let asked = request.organisation.as_str();
     let organisation = match (context.actor().role, request.action()) {
         (Role::Agency, _) if ["", context.organisation()].contains(&asked) => {
             context.organisation()
         }
         (Role::Centre, Action::Pause | Action::Resume | Action::Remove) => {
-            faults.take("organisation", entry_id_typed(asked));
+            faults.take("organisation", entry_id(asked));
             asked
         }
         _ => return Err(denied(context.actor(), Denial::Role)),
@@ -351,7 +351,7 @@ impl Edit<'_> {
                 .ok_or_else(super::topics::unknown)?
         } else {
             let from = Cursor::parse(&self.request.cursor)
-                .map_err(|it| ErrorDetail::of_faults(&[it.at("cursor")]))?;
+                .map_err(|it| ErrorDetail::invalid_fields(&[it.at("cursor")]))?;
             let edition = edition_of(reading.units()?);
             let from = reading.read(|view| from.require(view, edition))??;
             new.units = from.units;
@@ -397,7 +397,7 @@ impl Edit<'_> {
                 .map(|kind| kind.label().into())
                 .collect();
         } else {
-            faults.take("topic", entry_id_typed(&it.topic));
+            faults.take("topic", entry_id(&it.topic));
             if !(it.osia
                 && it.purpose.is_empty()
                 && it.kinds.is_empty()

@@ -2,7 +2,7 @@
 //! no purpose covers their content.
 
 use banyan_domain::internal::Fault;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{FeedName, TopicMessage, feed_update::Change};
 use banyan_wire::record::feed::TOPIC_MESSAGES;
@@ -37,7 +37,7 @@ pub(crate) async fn change_topic(
     request: &ChangeTopicRequest,
 ) -> Result<ChangeTopicResponse, ErrorDetail> {
     let mut faults = Faults::default();
-    faults.take("topic", entry_id_typed(&request.topic));
+    faults.take("topic", entry_id(&request.topic));
     for (field, text, max) in [
         ("subject", &request.subject, SUBJECT_BYTES_MAX),
         ("text", &request.text, TEXT_BYTES_MAX),
@@ -51,7 +51,7 @@ pub(crate) async fn change_topic(
         TopicAction::Create => "CreateTopic",
         TopicAction::Delete => "DeleteTopic",
         TopicAction::Publish => {
-            faults.take("message_id", entry_id_typed(&request.message_id));
+            faults.take("message_id", entry_id(&request.message_id));
             "PublishMessage"
         }
     };

@@ -9,7 +9,7 @@ use banyan_domain::internal::read;
 use banyan_domain::{IdempotencyKey, PersonId, Principal, Text, Timestamp, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::command::key_from_wire;
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, IdentifyRequest};
 
@@ -42,8 +42,8 @@ impl<'a> Search<'a> {
         request: &'a IdentifyRequest,
     ) -> Result<Self, ErrorDetail> {
         let mut faults = Faults::default();
-        faults.take("purpose", entry_id_typed(&request.purpose));
-        let case = faults.take("case_number", CaseNumber::new_typed(&request.case_number));
+        faults.take("purpose", entry_id(&request.purpose));
+        let case = faults.take("case_number", CaseNumber::new(&request.case_number));
         let case = faults
             .none(case)?
             .ok_or_else(|| incomplete("a case number is required"))?;
@@ -103,9 +103,9 @@ pub(crate) async fn approve_identification(
     context: &CallContext,
     request: &v1::ApproveIdentificationRequest,
 ) -> Result<Logged<v1::ApproveIdentificationResponse>, ErrorDetail> {
-    let invalid = |fault| ErrorDetail::of_faults(&[fault]);
-    let key = key_from_wire(&request.idempotency_key).map_err(|it| invalid(it.into()))?;
-    let officer = entry_id_typed(&request.officer).map_err(|fault| invalid(fault.at("officer")))?;
+    let invalid = |fault| ErrorDetail::invalid_fields(&[fault]);
+    let key = key_from_wire(&request.idempotency_key).map_err(invalid)?;
+    let officer = entry_id(&request.officer).map_err(|fault| invalid(fault.at("officer")))?;
     let wanted = request
         .search
         .as_ref()

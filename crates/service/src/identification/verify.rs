@@ -1,6 +1,6 @@
 //! An agency's check of fingerprints against one person's.
 
-use banyan_wire::directory::entry_id_typed;
+use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, VerifyBiometricsRequest, VerifyBiometricsResponse};
 
@@ -19,7 +19,7 @@ pub(crate) async fn verify_biometrics(
     request: &VerifyBiometricsRequest,
 ) -> Result<Logged<VerifyBiometricsResponse>, ErrorDetail> {
     let mut faults = Faults::default();
-    let id = faults.take("purpose", entry_id_typed(&request.purpose));
+    let id = faults.take("purpose", entry_id(&request.purpose));
     let stated = id.and_then(|id| faults.purpose(id.as_str())).flatten();
     let identity = Identity::parse(
         (&request.pin, ""),

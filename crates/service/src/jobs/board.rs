@@ -107,7 +107,7 @@ pub(crate) async fn run_job(
         }
     } else if request.accept_lost_records {
         let rule = format!("applies only to the job {ACCESS_RESTORE}");
-        return Err(ErrorDetail::of_faults(&[Fault::new(
+        return Err(ErrorDetail::invalid_fields(&[Fault::new(
             "accept_lost_records",
             rule,
         )]));
@@ -117,7 +117,7 @@ pub(crate) async fn run_job(
         let active = slots.iter().filter(|(_, slot)| slot.status().active);
         let names = Vec::from_iter(active.map(|(name, _)| name.as_str())).join(", ");
         let rule = format!("must be a job that is active on this node: {names}");
-        return Err(ErrorDetail::of_faults(&[Fault::new("name", rule)]));
+        return Err(ErrorDetail::invalid_fields(&[Fault::new("name", rule)]));
     };
     Ok(v1::RunJobResponse { request })
 }

@@ -120,7 +120,7 @@ impl Run<'_> {
                 Ok(Open {
                     at,
                     sent,
-                    terms: terms.map_err(|it| ErrorDetail::of_faults(&it))?,
+                    terms: terms.map_err(|it| ErrorDetail::invalid_fields(&it))?,
                 })
             });
             match parsed {

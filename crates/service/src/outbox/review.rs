@@ -37,8 +37,8 @@ pub(crate) async fn withdraw_outbox_item(
     context: &CallContext,
     request: &v1::WithdrawOutboxItemRequest,
 ) -> Result<Logged<v1::WithdrawOutboxItemResponse>, ErrorDetail> {
-    let reason = Reason::new_typed(&request.reason)
-        .map_err(|fault| ErrorDetail::of_faults(&[fault.at("reason")]))?;
+    let reason = Reason::new(&request.reason)
+        .map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("reason")]))?;
     let (item, reviewer) = begin(service, context, &request.tracking).await?;
     // A reform can move a ward to another province. Its office must still be able to close the item.
     if item.stored.reason() != v1::OutboxReason::Refused {

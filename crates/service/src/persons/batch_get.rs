@@ -109,7 +109,7 @@ fn numbers(faults: &mut Faults, texts: &[String]) -> Vec<Pin> {
     let mut places = BTreeMap::new();
     for (place, text) in texts.iter().enumerate() {
         let field = format!("pins[{place}]");
-        match Pin::parse_typed(text) {
+        match Pin::parse(text) {
             Err(fault) => faults.0.push(fault.at(&field)),
             Ok(pin) => match places.insert(pin, place) {
                 Some(first) => {

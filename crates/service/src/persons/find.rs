@@ -109,17 +109,16 @@ impl Query {
         let mut faults = Faults::default();
         let purpose = faults.purpose(&request.purpose);
         let optional = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-        let pin =
-            optional(&request.pin).and_then(|text| faults.take("pin", Pin::parse_typed(&text)));
-        let cmnd =
-            optional(&request.cmnd).and_then(|text| faults.take("cmnd", Cmnd::parse_typed(&text)));
+        let pin = optional(&request.pin).and_then(|text| faults.take("pin", Pin::parse(&text)));
+        let cmnd = optional(&request.cmnd).and_then(|text| faults.take("cmnd", Cmnd::parse(&text)));
         let name = request
             .name
             .as_ref()
-            .and_then(|name| faults.take_all(person::name_from_wire_typed(name, "name")));
-        let birth_date = request.birth_date.as_ref().and_then(|date| {
-            faults.take_all(person::birth_date_from_wire_typed(date, "birth_date"))
-        });
+            .and_then(|name| faults.take_all(person::name_from_wire(name, "name")));
+        let birth_date = request
+            .birth_date
+            .as_ref()
+            .and_then(|date| faults.take_all(person::birth_date_from_wire(date, "birth_date")));
         let limit = faults.limit("limit", request.limit, FIND_LIMIT_DEFAULT, FIND_LIMIT_MAX);
         let query = Self {
             pin,

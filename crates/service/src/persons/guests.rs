@@ -10,7 +10,7 @@ use banyan_domain::{
 };
 use banyan_storage::internal::guest_localities;
 use banyan_storage::{Guest, ReadView};
-use banyan_wire::person::date_from_wire_typed;
+use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ScanPersonsRequest;
 
 use super::scope::{Stand, found};
@@ -34,16 +34,14 @@ impl Guests {
                 .0
                 .push(Fault::new("only", "cannot be combined with another scope"));
         }
-        let area = faults.take("unit", AreaCode::parse_typed(&request.unit))?;
+        let area = faults.take("unit", AreaCode::parse(&request.unit))?;
         let mut days = None;
         if request.only == "short_stays" {
             let [from, until] = [
                 (request.stays_from, "stays_from"),
                 (request.stays_until, "stays_until"),
             ]
-            .map(|(day, field)| {
-                faults.take_all(date_from_wire_typed(&day.unwrap_or_default(), field))
-            });
+            .map(|(day, field)| faults.take_all(date_from_wire(&day.unwrap_or_default(), field)));
             if from? > until? {
                 faults.0.push(Fault::new(
                     "stays_until",

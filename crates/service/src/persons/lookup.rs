@@ -36,15 +36,14 @@ pub(crate) async fn get_person(
     let number = match &request.number {
         None => return Err(incomplete("a number is required: pin or cmnd")),
         Some(Number::Pin(text)) => faults
-            .take("pin", PersonRef::parse_typed(text))
+            .take("pin", PersonRef::parse(text))
             .map(SearchNumber::PersonRef),
         Some(Number::Cmnd(text)) => faults
-            .take("cmnd", Cmnd::parse_typed(text))
+            .take("cmnd", Cmnd::parse(text))
             .map(SearchNumber::Cmnd),
     };
     let true_on = request.true_on.as_ref();
-    let true_on =
-        true_on.and_then(|day| faults.take_all(person::date_from_wire_typed(day, "true_on")));
+    let true_on = true_on.and_then(|day| faults.take_all(person::date_from_wire(day, "true_on")));
     let (Some(number), Some(purpose)) = (number, faults.none(purpose)?) else {
         return Err(incomplete("a number is required: pin or cmnd"));
     };
@@ -139,7 +138,7 @@ pub(crate) async fn get_history(
 ) -> Result<Logged<GetHistoryResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose);
-    let whose = faults.take("pin", PersonRef::parse_typed(&request.pin));
+    let whose = faults.take("pin", PersonRef::parse(&request.pin));
     let limit = faults.limit("limit", request.limit, HISTORY_PAGE_MAX, HISTORY_PAGE_MAX);
     let (Some(whose), Some(purpose)) = (whose, faults.none(purpose)?) else {
         return Err(incomplete("a pin is required"));

@@ -145,7 +145,7 @@ impl Scope {
                 ));
             }
             return faults
-                .take("import_id", ImportId::parse_typed(&request.import_id))
+                .take("import_id", ImportId::parse(&request.import_id))
                 .map(Self::Import);
         }
         if request.due {
@@ -166,11 +166,10 @@ impl Scope {
             return Some(Self::Due);
         }
         // One of spaces alone is at fault, and not everybody's.
-        let household =
-            (!request.household.is_empty()).then(|| Text::new_typed(&request.household));
+        let household = (!request.household.is_empty()).then(|| Text::new(&request.household));
         let household = household.and_then(|household| faults.take("household", household));
         let by = request.tasks_by.as_ref();
-        let by = by.and_then(|by| faults.take_all(person::date_from_wire_typed(by, "tasks_by")));
+        let by = by.and_then(|by| faults.take_all(person::date_from_wire(by, "tasks_by")));
         if request.unit.is_empty() {
             if request.tasks_by.is_some() {
                 let rule = "requires `unit`";
@@ -187,7 +186,7 @@ impl Scope {
             let rule = "cannot be combined with `province`";
             faults.0.push(Fault::new("unit", rule));
         }
-        let area = faults.take("unit", AreaCode::parse_typed(&request.unit))?;
+        let area = faults.take("unit", AreaCode::parse(&request.unit))?;
         if request.tasks_by.is_some() {
             if !request.household.is_empty() {
                 let rule = "cannot be combined with `tasks_by`";
@@ -379,7 +378,7 @@ fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, Faul
     if text.is_empty() {
         return Ok(None);
     }
-    let code = ProvinceCode::new_typed(text)?;
+    let code = ProvinceCode::new(text)?;
     if units.knows(AreaCode::Province(code)) || code == ProvinceCode::TEST {
         Ok(Some(code))
     } else {

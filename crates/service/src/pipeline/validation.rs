@@ -27,7 +27,7 @@ impl Faults {
     }
 
     pub(crate) fn purpose(&mut self, text: &str) -> Option<Purpose> {
-        self.take("purpose", Text::optional_typed(text))
+        self.take("purpose", Text::optional(text))
     }
 
     /// How many the caller wants at most: `usual` for 0, and never more than `bound`.
@@ -48,7 +48,7 @@ impl Faults {
         if self.0.is_empty() {
             Ok(value)
         } else {
-            Err(ErrorDetail::of_faults(&self.0))
+            Err(ErrorDetail::invalid_fields(&self.0))
         }
     }
 }

@@ -106,5 +106,5 @@ fn unit(text: &str) -> Result<Option<AreaCode>, FaultReason> {
     if text.is_empty() {
         return Ok(None);
     }
-    AreaCode::parse_typed(text).map(Some)
+    AreaCode::parse(text).map(Some)
 }

@@ -9,8 +9,8 @@ use banyan_domain::{
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::{
-    date_from_wire_typed, date_to_wire, household_to_wire, name_to_wire, pin_to_wire,
-    place_to_wire, provenance_to_wire,
+    date_from_wire, date_to_wire, household_to_wire, name_to_wire, pin_to_wire, place_to_wire,
+    provenance_to_wire,
 };
 use banyan_wire::record::short_stay_to_wire;
 use banyan_wire::v1::{
@@ -34,9 +34,9 @@ pub(crate) async fn get_residence(
 ) -> Result<Logged<GetResidenceResponse>, ErrorDetail> {
     let mut faults = Faults::default();
     let purpose = faults.purpose(&request.purpose);
-    let whose = faults.take("pin", PersonRef::parse_typed(&request.pin));
+    let whose = faults.take("pin", PersonRef::parse(&request.pin));
     let true_on = request.true_on.as_ref();
-    let true_on = true_on.and_then(|day| faults.take_all(date_from_wire_typed(day, "true_on")));
+    let true_on = true_on.and_then(|day| faults.take_all(date_from_wire(day, "true_on")));
     let (Some(whose), Some(purpose)) = (whose, faults.none(purpose)?) else {
         return Err(incomplete("a pin is required"));
     };

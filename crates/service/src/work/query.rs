@@ -44,7 +44,7 @@ impl Query {
         };
         let search = faults.take(
             "search",
-            Text::<SEARCH_CHARS_MAX>::optional_typed(&request.search),
+            Text::<SEARCH_CHARS_MAX>::optional(&request.search),
         );
         let search = search
             .flatten()
@@ -57,10 +57,8 @@ impl Query {
             counted: faults
                 .take("count", request.count.iter().map(countable).collect())
                 .unwrap_or_default(),
-            unit: given(&*request.unit)
-                .and_then(|it| faults.take("unit", AreaCode::parse_typed(it))),
-            office: given(&*request.office)
-                .and_then(|it| faults.take("office", Office::new_typed(it))),
+            unit: given(&*request.unit).and_then(|it| faults.take("unit", AreaCode::parse(it))),
+            office: given(&*request.office).and_then(|it| faults.take("office", Office::new(it))),
             after: given(&*request.cursor).and_then(|it| faults.take("cursor", cursor(it))),
             limit: faults.limit("limit", request.limit, 25, 100),
             folded: fold(&search),

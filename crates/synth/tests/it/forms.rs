@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_import::forms::{Column, Form, Format, LINE_BYTES_MAX, OpenError, Reader, Row, Writer};
+use banyan_import::forms::{Column, Form, Format, LINE_BYTES_MAX, OpenFault, Reader, Row, Writer};
 use banyan_synth::RowDefect;
 use banyan_wire::v1;
 use v1::command::Kind;
@@ -167,7 +167,9 @@ fn a_file_that_was_cut_off_says_so_at_its_last_row() {
         assert!(read[0].content.is_ok());
         let faults = read[1].content.as_ref().unwrap_err();
         assert!(
-            faults.iter().any(|fault| fault.message.contains("cut off")),
+            faults
+                .iter()
+                .any(|fault| fault.reason.to_string().contains("cut off")),
             "{faults:?}"
         );
     }
@@ -211,22 +213,28 @@ fn columns_may_stand_in_any_order_and_be_left_out() {
 #[test]
 fn a_header_that_does_not_fit_names_everything_wrong_with_it() {
     let text = "form_number,office,office,given,sex\n";
-    let Err(OpenError::Header(fault)) = Reader::open(text.as_bytes(), Format::Csv) else {
+    let Err(OpenFault::Header(fault)) =
+        Reader::open(text.as_bytes(), Format::Csv, &Default::default(), &|| false)
+    else {
         panic!("must be refused")
     };
-    assert_eq!(fault.unknown, ["given"]);
+    assert_eq!(
+        Vec::from_iter(fault.unknown.iter().map(ToString::to_string)),
+        ["given"]
+    );
     assert_eq!(fault.repeated, ["office"]);
     assert!(fault.missing.contains(&"family_name") && fault.missing.contains(&"birth_date"));
     assert!(matches!(
-        Reader::open(&b""[..], Format::Csv),
-        Err(OpenError::Empty)
+        Reader::open(&b""[..], Format::Csv, &Default::default(), &|| false),
+        Err(OpenFault::Empty)
     ));
 }
 
 #[test]
 fn a_file_without_header_does_not_print_its_first_person() {
     let text = "DC01-1,CA,Nguyễn,Văn,An,1990-01-01\n";
-    let Err(error) = Reader::open(text.as_bytes(), Format::Csv) else {
+    let Err(error) = Reader::open(text.as_bytes(), Format::Csv, &Default::default(), &|| false)
+    else {
         panic!("must be refused")
     };
     assert!(!error.to_string().contains("1990"));
@@ -248,7 +256,7 @@ fn keys_are_the_same_again_and_differ_between_rows() {
 fn skipping_rows_goes_on_with_the_same_keys() {
     let bytes = written(50, 2, 0.0, Format::Csv).0;
     let all = rows(&bytes, Format::Csv);
-    let mut reader = Reader::open(&bytes[..], Format::Csv).unwrap();
+    let mut reader = Reader::open(&bytes[..], Format::Csv, &Default::default(), &|| false).unwrap();
     reader.skip_rows(20).unwrap();
     let rest: Vec<Row> = reader.map(Result::unwrap).collect();
     assert_eq!(rest.len(), 30);
@@ -256,7 +264,7 @@ fn skipping_rows_goes_on_with_the_same_keys() {
         (rest[0].line, rest[0].ordinal, rest[0].key_bits),
         (all[20].line, all[20].ordinal, all[20].key_bits)
     );
-    let mut past = Reader::open(&bytes[..], Format::Csv).unwrap();
+    let mut past = Reader::open(&bytes[..], Format::Csv, &Default::default(), &|| false).unwrap();
     past.skip_rows(1_000).unwrap();
     assert!(past.next().is_none());
 }
@@ -271,7 +279,7 @@ fn a_line_of_nothing_but_too_many_spaces_counts_the_same_when_it_is_skipped() {
     bytes.extend(&rest[header..]);
     let all = rows(&bytes, Format::Csv);
     assert_eq!(all.len(), 4);
-    let mut reader = Reader::open(&bytes[..], Format::Csv).unwrap();
+    let mut reader = Reader::open(&bytes[..], Format::Csv, &Default::default(), &|| false).unwrap();
     reader.skip_rows(2).unwrap();
     let next = reader.next().unwrap().unwrap();
     assert_eq!(

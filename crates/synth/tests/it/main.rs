@@ -23,7 +23,7 @@ fn written(citizens: u64, seed: u64, dirt: f64, format: Format) -> (Vec<u8>, Sum
 
 /// All rows of a file.
 fn rows(bytes: &[u8], format: Format) -> Vec<Row> {
-    Reader::open(bytes, format)
+    Reader::open(bytes, format, &Default::default(), &|| false)
         .unwrap()
         .map(Result::unwrap)
         .collect()

@@ -25,8 +25,8 @@ const FIRST_BIRTH_YEAR_WITHOUT_PORTRAIT: u16 = 2018;
 
 pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&command.pin));
-    let reason = gather.optional("reason", &command.reason, Reason::new_typed);
+    let pin = gather.value("pin", Pin::parse(&command.pin));
+    let reason = gather.optional("reason", &command.reason, Reason::new);
     let result = gather.maybe("result", command.result.as_ref(), read_result);
     let existing = gather.maybe("existing", command.existing.as_ref(), read_existing);
     check_presence(command, &mut gather);
@@ -361,7 +361,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
     }
     for (at, target) in message.targets.iter().enumerate() {
         let field = format!("targets[{at}].province");
-        if let Some(province) = gather.value(&field, ProvinceCode::new_typed(&target.province))
+        if let Some(province) = gather.value(&field, ProvinceCode::new(&target.province))
             && settings.targets.insert(province, target.cards).is_some()
         {
             gather.add(&field, reasons::PROVINCE_TWICE);
@@ -373,7 +373,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
 /// The year, with its days off and its worked weekend days.
 fn read_holidays(holidays: &v1::HolidayYear) -> Result<(u16, [BTreeSet<CalendarDate>; 2]), Faults> {
     let mut gather = Gather::default();
-    let year = gather.value("year", BirthDate::from_parts_typed(holidays.year, 0, 0));
+    let year = gather.value("year", BirthDate::from_parts(holidays.year, 0, 0));
     let days = [
         ("days", &holidays.days),
         ("working_days", &holidays.working_days),

@@ -21,10 +21,8 @@ pub(super) fn read_choices(merge: &v1::MergeWithChoices) -> Result<Command, Faul
         read_records(DuplicateStep::Merge, two)
     });
     let [take, keep] = [("take", &merge.take), ("keep", &merge.keep)].map(|(list, names)| {
-        let fields: Result<BTreeSet<_>, _> = names
-            .iter()
-            .map(|name| PersonField::parse_typed(name))
-            .collect();
+        let fields: Result<BTreeSet<_>, _> =
+            names.iter().map(|name| PersonField::parse(name)).collect();
         Vec::from_iter(gather.value(list, fields).unwrap_or_default())
     });
     if take.contains(&PersonField::Cmnd) {
@@ -38,8 +36,8 @@ pub(super) fn read_choices(merge: &v1::MergeWithChoices) -> Result<Command, Faul
 
 fn read_records(step: DuplicateStep, two: &v1::Duplicate) -> Result<Duplicate, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&two.pin));
-    let other = gather.value("other_pin", PersonRef::parse_typed(&two.other_pin));
+    let pin = gather.value("pin", Pin::parse(&two.pin));
+    let other = gather.value("other_pin", PersonRef::parse(&two.other_pin));
     let versions = [
         ("expected_version", two.expected_version),
         ("other_version", two.other_version),
@@ -51,7 +49,7 @@ fn read_records(step: DuplicateStep, two: &v1::Duplicate) -> Result<Duplicate, F
             gather.missing(field);
         }
     }
-    let reason = gather.value("reason", Text::new_typed(&two.reason));
+    let reason = gather.value("reason", Text::new(&two.reason));
     let whole = move || {
         Some(Duplicate {
             step,

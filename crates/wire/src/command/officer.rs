@@ -8,12 +8,8 @@ use crate::v1::{self, command::Kind};
 
 pub(super) fn read(name: &v1::NameOfficer) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let principal = gather.optional("principal", &name.principal, Principal::new_typed);
-    let decision = read_decision(
-        Pin::parse_typed(&name.pin),
-        name.expected_version,
-        &name.reason,
-    );
+    let principal = gather.optional("principal", &name.principal, Principal::new);
+    let decision = read_decision(Pin::parse(&name.pin), name.expected_version, &name.reason);
     let decision = gather.nested("", decision);
     let whole = decision.map(|(pin, expected_version, reason)| {
         Command::NameOfficer(Box::new(NameOfficer {

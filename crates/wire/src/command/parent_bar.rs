@@ -9,9 +9,9 @@ use crate::v1::{self, command::Kind};
 
 pub(super) fn read(barred: bool, bar: &v1::BarParent) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let child = gather.value("pin", PersonRef::parse_typed(&bar.pin));
-    let parent = gather.value("other_pin", Pin::parse_typed(&bar.other_pin));
-    let reason = gather.value("reason", Reason::new_typed(&bar.reason));
+    let child = gather.value("pin", PersonRef::parse(&bar.pin));
+    let parent = gather.value("other_pin", Pin::parse(&bar.other_pin));
+    let reason = gather.value("reason", Reason::new(&bar.reason));
     let whole = || {
         Some(Command::ParentBar(Box::new(ParentBarCommand {
             child: child?,

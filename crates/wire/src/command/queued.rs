@@ -24,7 +24,7 @@ pub(super) fn to_wire(queued: &Queued) -> Box<QueuedAttempt> {
 pub(super) fn read(it: &QueuedAttempt, command: Command) -> Result<Command, Vec<Fault>> {
     let mut gather = Gather::default();
     let officer = gather.required("officer", it.officer.as_ref(), read_actor);
-    let key = key_from_wire(&it.idempotency_key).map_err(|fault| vec![fault.into()]);
+    let key = key_from_wire(&it.idempotency_key).map_err(|fault| vec![fault]);
     let key = gather.nested("", key);
     let hold = (it.hold != 0).then(|| gather.code("hold", it.hold, Hold::from_code));
     gather.finish(officer.zip(key).map(|(officer, key)| {

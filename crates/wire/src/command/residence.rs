@@ -17,7 +17,7 @@ const OTHERS_MAX: usize = banyan_domain::limits::HOUSEHOLD_MEMBERS_MAX - 1;
 
 pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&register.pin));
+    let pin = gather.value("pin", Pin::parse(&register.pin));
     let place = gather.maybe("place", register.place.as_ref(), read_place);
     let date = gather.required("date", register.date.as_ref(), read_date);
     if register.members.len() > OTHERS_MAX {
@@ -43,7 +43,7 @@ pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command
 
 fn read_member(member: &v1::NamedMember) -> Result<NewMember, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&member.pin));
+    let pin = gather.value("pin", Pin::parse(&member.pin));
     let to_head = read_to_head(&mut gather, member.relation, &member.relation_text);
     gather.finish(
         pin.zip(to_head)
@@ -57,15 +57,15 @@ pub(crate) fn read_to_head(
     words: &str,
 ) -> Option<RelationToHead> {
     let relation = gather.code("relation", relation, Relation::from_code);
-    let words = gather.value("relation_text", Text::optional_typed(words));
+    let words = gather.value("relation_text", Text::optional(words));
     let (relation, words) = relation.zip(words)?;
-    gather.nested("", RelationToHead::new_typed(relation, words))
+    gather.nested("", RelationToHead::new(relation, words))
 }
 
 pub(super) fn read_join(join: &v1::JoinHousehold) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&join.pin));
-    let with = gather.value("other_pin", Pin::parse_typed(&join.other_pin));
+    let pin = gather.value("pin", Pin::parse(&join.pin));
+    let with = gather.value("other_pin", Pin::parse(&join.other_pin));
     let to_head = read_to_head(&mut gather, join.relation, &join.relation_text);
     let date = gather.required("date", join.date.as_ref(), read_date);
     let whole = move || {
@@ -82,7 +82,7 @@ pub(super) fn read_join(join: &v1::JoinHousehold) -> Result<Command, Faults> {
 
 pub(super) fn read_end_residence(end: &v1::EndResidence) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&end.pin));
+    let pin = gather.value("pin", Pin::parse(&end.pin));
     let how = gather.code("how", end.how, ResidenceEnding::from_code);
     let date = gather.required("date", end.date.as_ref(), read_date);
     let whole = move || {
@@ -97,13 +97,13 @@ pub(super) fn read_end_residence(end: &v1::EndResidence) -> Result<Command, Faul
 
 pub(super) fn read_stay(register: &v1::RegisterStay) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&register.pin));
+    let pin = gather.value("pin", Pin::parse(&register.pin));
     let absence = gather.maybe_code("absence", register.absence, AbsenceCase::from_code);
     let place = read_place_or_none(&mut gather, "place", register.place.as_ref());
     let from = gather.required("from", register.from.as_ref(), read_date);
     let until = gather.required("until", register.until.as_ref(), read_date);
     // The order of the days.
-    gather.nested("", TemporaryStay::new_typed(place.clone(), from, until));
+    gather.nested("", TemporaryStay::new(place.clone(), from, until));
     if absence.is_none() && place.is_empty() {
         gather.missing("place");
     }
@@ -120,7 +120,7 @@ pub(super) fn read_stay(register: &v1::RegisterStay) -> Result<Command, Faults> 
 }
 
 pub(super) fn read_end_stay(end: &v1::EndStay) -> Result<Command, Faults> {
-    let pin = Pin::parse_typed(&end.pin).map_err(|fault| vec![fault.at("pin")])?;
+    let pin = Pin::parse(&end.pin).map_err(|fault| vec![fault.at("pin")])?;
     Ok(Command::EndStay(Box::new(EndStay {
         pin,
         absence: end.absence,
@@ -129,13 +129,13 @@ pub(super) fn read_end_stay(end: &v1::EndStay) -> Result<Command, Faults> {
 
 pub(super) fn read_notify(notify: &v1::NotifyStay) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&notify.pin));
+    let pin = gather.value("pin", Pin::parse(&notify.pin));
     let place = gather.required("place", notify.place.as_ref(), read_place);
     if notify.arrived_ms == 0 {
         gather.missing("arrived_ms");
     }
     let until = gather.required("until", notify.until.as_ref(), read_date);
-    let reason = gather.value("reason", Text::new_typed(&notify.reason));
+    let reason = gather.value("reason", Text::new(&notify.reason));
     let told = (notify.told_ms != 0).then_some(Timestamp(notify.told_ms));
     let whole = move || {
         Some(Command::NotifyStay(Box::new(NotifyStay {
@@ -152,7 +152,7 @@ pub(super) fn read_notify(notify: &v1::NotifyStay) -> Result<Command, Faults> {
 
 pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&amend.pin));
+    let pin = gather.value("pin", Pin::parse(&amend.pin));
     if amend.stay == 0 {
         gather.missing("stay");
     }
@@ -160,7 +160,7 @@ pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
     if amend.withdrawn == amend.until.is_some() {
         gather.add("until", reasons::STAY_END);
     }
-    let reason = gather.value("reason", Text::new_typed(&amend.reason));
+    let reason = gather.value("reason", Text::new(&amend.reason));
     let whole = move || {
         Some(Command::AmendStay(Box::new(AmendStay {
             pin: pin?,

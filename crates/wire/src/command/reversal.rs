@@ -11,12 +11,12 @@ use crate::v1::{self, command::Kind};
 
 pub(super) fn read(step: RevertStep, revert: &v1::RevertEvent) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let whose = gather.value("pin", PersonRef::parse_typed(&revert.pin));
+    let whose = gather.value("pin", PersonRef::parse(&revert.pin));
     if revert.version == 0 {
         gather.missing("version");
     }
     let date = gather.maybe("date", revert.date.as_ref(), read_birth_date);
-    let reason = gather.value("reason", Text::new_typed(&revert.reason));
+    let reason = gather.value("reason", Text::new(&revert.reason));
     gather.finish(whose.zip(reason).map(|(whose, reason)| {
         let mut command = RevertEvent::new(step, whose, VersionNumber(revert.version), reason);
         command.date = date;
@@ -43,7 +43,7 @@ pub(super) fn read_withdrawal(withdraw: &v1::WithdrawReform) -> Result<Command, 
     if withdraw.number == 0 {
         gather.missing("number");
     }
-    let reason = gather.value("reason", Text::new_typed(&withdraw.reason));
+    let reason = gather.value("reason", Text::new(&withdraw.reason));
     let command = reason.map(|it| WithdrawReform::new(ReformNumber(withdraw.number), it));
     gather.finish(command.map(Box::new).map(Command::WithdrawReform))
 }

@@ -63,8 +63,8 @@ fn read_countries(
     let mut read = Vec::with_capacity(changes.len());
     for (at, change) in changes.iter().enumerate() {
         let field = |name: &str| format!("countries[{at}].{name}");
-        let country = gather.value(&field("country"), CountryCode::new_typed(&change.country));
-        let number = gather.value(&field("number"), CountryNumber::parse_typed(&change.number));
+        let country = gather.value(&field("country"), CountryCode::new(&change.country));
+        let number = gather.value(&field("number"), CountryNumber::parse(&change.number));
         if country == Some(CountryCode::VN) {
             gather.add(&field("country"), reasons::NOT_ABROAD);
         }
@@ -80,9 +80,9 @@ fn read_countries(
 
 fn read_change(change: &v1::UnitChange) -> Result<UnitChange, Faults> {
     let mut gather = Gather::default();
-    let unit = gather.value("unit", AreaCode::parse_typed(&change.unit));
-    let name = gather.optional("name", &change.name, UnitName::new_typed);
-    let above = gather.optional("above", &change.above, AreaCode::parse_typed);
+    let unit = gather.value("unit", AreaCode::parse(&change.unit));
+    let name = gather.optional("name", &change.name, UnitName::new);
+    let above = gather.optional("above", &change.above, AreaCode::parse);
     let heir_of = read_codes(&mut gather, "heir_of", &change.heir_of);
     let part_of = read_codes(&mut gather, "part_of", &change.part_of);
     let whole = move || {
@@ -99,8 +99,8 @@ fn read_change(change: &v1::UnitChange) -> Result<UnitChange, Faults> {
 
 fn read_codes(gather: &mut Gather, field: &str, codes: &[String]) -> Option<Vec<AreaCode>> {
     let codes = codes.iter().enumerate();
-    let read = codes
-        .map(|(at, code)| gather.value(&format!("{field}[{at}]"), AreaCode::parse_typed(code)));
+    let read =
+        codes.map(|(at, code)| gather.value(&format!("{field}[{at}]"), AreaCode::parse(code)));
     let read: Vec<_> = read.collect();
     read.into_iter().collect()
 }

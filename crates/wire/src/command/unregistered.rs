@@ -16,9 +16,9 @@ use crate::v1::{self, command::Kind};
 
 pub(super) fn read_foreigner(it: &v1::NameForeigner, is_parent: bool) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&it.pin));
+    let pin = gather.value("pin", Pin::parse(&it.pin));
     let name = gather.required("name", it.name.as_ref(), read_name);
-    let nationality = gather.value("nationality", CountryCode::new_typed(&it.nationality));
+    let nationality = gather.value("nationality", CountryCode::new(&it.nationality));
     if nationality == Some(CountryCode::VN) {
         gather.add("nationality", reasons::NOT_FOREIGN);
     }
@@ -64,7 +64,7 @@ pub(super) fn foreigner_to_kind(it: &NameForeigner) -> Kind {
 
 pub(super) fn read_end(it: &v1::EndNamedMarriage) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse_typed(&it.pin));
+    let pin = gather.value("pin", Pin::parse(&it.pin));
     let spouse = gather.required("spouse", it.spouse.as_ref(), read_name);
     let how = gather.code("how", it.how, LinkEnding::from_code);
     if how.is_some_and(|how| {
@@ -99,16 +99,13 @@ pub(super) fn end_to_kind(it: &EndNamedMarriage) -> Kind {
 pub(super) fn read_death(it: &v1::RecordUnidentifiedDeath) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let sex = gather.code("sex", it.sex, Sex::from_code);
-    let born = gather.value(
-        "birth_year",
-        BirthDate::from_parts_typed(it.birth_year, 0, 0),
-    );
+    let born = gather.value("birth_year", BirthDate::from_parts(it.birth_year, 0, 0));
     let date = gather.required("date", it.date.as_ref(), read_birth_date);
     let place = read_place_or_none(&mut gather, "place", it.place.as_ref());
     if it.place.is_none() {
         gather.missing("place");
     }
-    let description = gather.value("description", Text::new_typed(&it.description));
+    let description = gather.value("description", Text::new(&it.description));
     let whole = move || {
         Some(Command::RecordUnidentifiedDeath(Box::new(
             RecordUnidentifiedDeath {

@@ -8,9 +8,9 @@ use crate::v1::{self, command::Kind};
 
 pub(super) fn read(step: VoidStep, record: &v1::VoidRecord) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let whose = gather.value("pin", PersonRef::parse_typed(&record.pin));
-    let reason = gather.value("reason", Text::new_typed(&record.reason));
-    let import = gather.optional("import_id", &record.import_id, ImportId::parse_typed);
+    let whose = gather.value("pin", PersonRef::parse(&record.pin));
+    let reason = gather.value("reason", Text::new(&record.reason));
+    let import = gather.optional("import_id", &record.import_id, ImportId::parse);
     gather.finish(whose.zip(reason).map(|(whose, reason)| {
         Command::VoidRecord(Box::new(VoidRecord {
             step,

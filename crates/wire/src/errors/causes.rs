@@ -4,7 +4,7 @@ use std::fmt::{Debug, Display};
 
 use banyan_domain::internal::FaultReason;
 use banyan_domain::policy::Denial;
-use banyan_domain::{EntryRef, Rejection, UnitFault, reasons};
+use banyan_domain::{EntryRef, Rejection, UnitFault};
 
 use super::Code;
 use crate::v1::{self, Cause, ErrorDetail};
@@ -33,27 +33,12 @@ impl Cause {
         Self::new(&reason, &[])
     }
 
-    /// The cause of a typed reason, unless that is a plain text.
+    /// The cause of a reason, unless that is a plain text.
     #[doc(hidden)]
     #[must_use]
     pub fn of_reason(reason: &FaultReason) -> Option<Self> {
         let arguments = Vec::from_iter(reason.arguments().iter().map(|it| it as &dyn Display));
         Some(Self::new(&reason.code()?, &arguments))
-    }
-
-    /// The cause of a message from a table of [`reasons`], for callers that hold only the text.
-    #[must_use]
-    pub fn decode_from(
-        family: &str,
-        table: &[(&'static str, &str)],
-        message: &str,
-    ) -> Option<Self> {
-        let (name, arguments) = reasons::decode(table, message)?;
-        Some(Self {
-            reason: format!("{family}.{}", name.to_lowercase()),
-            arguments: arguments.into_iter().map(str::to_owned).collect(),
-            persons: Vec::new(),
-        })
     }
 }
 

@@ -158,8 +158,8 @@ pub(crate) fn read_person_data(data: &v1::PersonData) -> Result<PersonData, Faul
         data.birth_registration_place.as_ref(),
     );
     let native_place = read_place_or_none(&mut gather, "native_place", data.native_place.as_ref());
-    let ethnicity = gather.optional("ethnicity", &data.ethnicity, Ethnicity::new_typed);
-    let religion = gather.optional("religion", &data.religion, Religion::new_typed);
+    let ethnicity = gather.optional("ethnicity", &data.ethnicity, Ethnicity::new);
+    let religion = gather.optional("religion", &data.religion, Religion::new);
     let nationalities = read_nationalities(&mut gather, &data.nationalities);
     let marital_status = gather.maybe_code(
         "marital_status",
@@ -196,9 +196,9 @@ pub(crate) fn read_person_data(data: &v1::PersonData) -> Result<PersonData, Faul
         read_related,
     );
     let household = gather.maybe("household", data.household.as_ref(), read_household);
-    let cmnd = gather.optional("cmnd", &data.cmnd, Cmnd::parse_typed);
+    let cmnd = gather.optional("cmnd", &data.cmnd, Cmnd::parse);
     let other_name = gather
-        .value("other_name", Text::optional_typed(&data.other_name))
+        .value("other_name", Text::optional(&data.other_name))
         .flatten();
     let birth_place = read_place_or_none(&mut gather, "birth_place", data.birth_place.as_ref());
     let contact = gather.maybe("contact", data.contact.as_ref(), read_contact);
@@ -234,7 +234,7 @@ pub(crate) fn read_person_data(data: &v1::PersonData) -> Result<PersonData, Faul
 
 fn read_contact(contact: &v1::Contact) -> Result<Contact, Faults> {
     let mut gather = Gather::default();
-    let mobile = gather.optional("mobile", &contact.mobile, MobileNumber::parse_typed);
-    let email = gather.optional("email", &contact.email, EmailAddress::parse_typed);
+    let mobile = gather.optional("mobile", &contact.mobile, MobileNumber::parse);
+    let email = gather.optional("email", &contact.email, EmailAddress::parse);
     gather.finish(Some(Contact { mobile, email }))
 }

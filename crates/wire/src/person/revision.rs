@@ -30,7 +30,7 @@ pub(crate) fn read(revision: &v1::Revision) -> Result<Revision, Faults> {
     let read = Revision {
         amends: gather.maybe("amends", revision.amends.as_ref(), read_amendment),
         request: request.map(|it| (it, VersionNumber(revision.requested))),
-        entered_under: gather.optional("entered_under", &revision.entered_under, Pin::parse_typed),
+        entered_under: gather.optional("entered_under", &revision.entered_under, Pin::parse),
         releases_pin: revision.releases_pin,
     };
     gather.finish(Some(read))

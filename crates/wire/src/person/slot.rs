@@ -52,20 +52,15 @@ impl Slot<'_> {
     ///
     /// # Errors
     /// The cause, without the text. A code is stored as typed, so that validation refuses it too.
-    pub fn set(self, typed: &str) -> Result<(), String> {
-        self.set_typed(typed).map_err(|it| it.to_string())
-    }
-
-    #[doc(hidden)]
-    pub fn set_typed(self, typed: &str) -> Result<(), FaultReason> {
+    pub fn set(self, typed: &str) -> Result<(), FaultReason> {
         match self {
-            Self::Name(name) => *name = Some(text::name_typed(typed)?),
-            Self::Date(day) => *day = Some(text::date_typed(typed)?),
-            Self::Choice(number, words) => *number = text::word_typed(typed, words)?,
+            Self::Name(name) => *name = Some(text::name(typed)?),
+            Self::Date(day) => *day = Some(text::date(typed)?),
+            Self::Choice(number, words) => *number = text::word(typed, words)?,
             Self::Code(code, list) => {
                 typed.clone_into(code);
                 if !typed.is_empty() {
-                    *code = list.code_typed(typed)?;
+                    *code = list.code(typed)?;
                 }
             }
             Self::Number(number) => *number = text::compact(typed),

@@ -107,7 +107,7 @@ pub fn decode_directory_value(
             all.map(DirectoryValue::Approvals)
         }),
         DirectoryKey::Subject(_) => decode("officer", bytes, |id: String| {
-            let id = EntryId::new_typed(&id).map_err(|fault| vec![fault.at("id")])?;
+            let id = EntryId::new(&id).map_err(|fault| vec![fault.at("id")])?;
             Ok(DirectoryValue::Officer(id))
         }),
         DirectoryKey::Correction(..) => decode("correction request", bytes, read_correction),
@@ -130,7 +130,7 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
         let actor = read_actor(&it.actor.unwrap_or_default())?;
         let entry = version.entry.unwrap_or_default();
         let officer = |id: &str, field| {
-            let id = crate::cards::given(id).map(EntryId::new_typed);
+            let id = crate::cards::given(id).map(EntryId::new);
             id.transpose().map_err(|it| vec![it.at(field)])
         };
         Ok(EntryVersion {
@@ -148,16 +148,15 @@ pub fn decode_directory_entry(bytes: &[u8]) -> Result<EntryVersion, DecodeError>
 fn read_approval(stored: &StoredApproval) -> Result<Approval, Vec<Fault>> {
     Ok(Approval {
         search: read_search(&stored.search)?,
-        approver: EntryId::new_typed(&stored.approver)
-            .map_err(|fault| vec![fault.at("approver")])?,
+        approver: EntryId::new(&stored.approver).map_err(|fault| vec![fault.at("approver")])?,
         time: Timestamp(stored.time_ms),
     })
 }
 
 fn read_correction(stored: v1::Correction) -> Result<DirectoryValue, Vec<Fault>> {
     let mut gather = Gather::default();
-    let text = gather.value("text", Reason::new_typed(&stored.text));
-    let reply = gather.optional("reply", &stored.reply, Reason::new_typed);
+    let text = gather.value("text", Reason::new(&stored.text));
+    let reply = gather.optional("reply", &stored.reply, Reason::new);
     Ok(DirectoryValue::Correction(Box::new(Correction {
         number: stored.number,
         text: gather.finish(text)?,

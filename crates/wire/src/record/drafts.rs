@@ -51,7 +51,7 @@ pub(super) fn encode_alias(id: &EntryId, hidden: bool) -> Vec<u8> {
 
 pub(super) fn decode_alias(bytes: &[u8]) -> Result<DirectoryValue, DecodeError> {
     decode("alias", bytes, |it: v1::Draft| {
-        let id = EntryId::new_typed(&it.id).map_err(|fault| vec![fault.at("id")])?;
+        let id = EntryId::new(&it.id).map_err(|fault| vec![fault.at("id")])?;
         Ok(DirectoryValue::Alias(id, it.hidden))
     })
 }

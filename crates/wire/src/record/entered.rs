@@ -56,11 +56,7 @@ pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<Fault>> {
         }),
         marriage_stated: Some(VersionNumber(stored.marriage_stated)).filter(|it| it.get() > 0),
         is_list_read: stored.is_list_read,
-        household_number: gather.optional(
-            "household_number",
-            &stored.household_number,
-            Text::new_typed,
-        ),
+        household_number: gather.optional("household_number", &stored.household_number, Text::new),
         is_derived: stored.is_derived,
         ..Entered::default()
     });

@@ -69,10 +69,10 @@ fn read_member(member: &StoredMember) -> Result<Member, Vec<Fault>> {
     let mut gather = Gather::default();
     let mut read = |code, text: &str| {
         let relation = gather.code("relation", code, Relation::from_code);
-        let words = gather.value("relation_text", Text::optional_typed(text));
+        let words = gather.value("relation_text", Text::optional(text));
         match relation.zip(words)? {
             (Relation::Head, None) => Some(RelationToHead::HEAD),
-            (relation, words) => gather.nested("", RelationToHead::new_typed(relation, words)),
+            (relation, words) => gather.nested("", RelationToHead::new(relation, words)),
         }
     };
     let to_head = read(member.relation, &member.relation_text);

@@ -18,7 +18,7 @@ pub(super) fn read_links(gather: &mut Gather, links: &[v1::Link]) -> Vec<Link> {
 fn read(link: &v1::Link) -> Result<Link, Vec<Fault>> {
     let mut gather = Gather::default();
     let tie = gather.code("tie", link.tie, RelationshipRole::from_code);
-    let pin = gather.optional("pin", &link.pin, Pin::parse_typed);
+    let pin = gather.optional("pin", &link.pin, Pin::parse);
     let since = gather.required("since", link.since.as_ref(), read_date);
     let place = read_place_or_none(&mut gather, "place", link.place.as_ref());
     let (all, label) = (FindingCode::ALL, FindingCode::label);

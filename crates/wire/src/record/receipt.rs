@@ -32,8 +32,8 @@ pub fn decode_receipt(bytes: &[u8]) -> Result<Receipt, DecodeError> {
         let mut gather = Gather::default();
         let kind = gather.code("command", it.command, CommandName::from_code);
         let officer = gather.required("officer", it.officer.as_ref(), read_actor);
-        let office = gather.value("office", Office::new_typed(&it.office));
-        let reviewed_by = gather.optional("reviewed_by", &it.reviewed_by, Principal::new_typed);
+        let office = gather.value("office", Office::new(&it.office));
+        let reviewed_by = gather.optional("reviewed_by", &it.reviewed_by, Principal::new);
         let stored = decode_outcome(&it.outcome);
         let stored = stored.map_err(|error| gather.add("outcome", error.to_string()));
         let whole = move || {

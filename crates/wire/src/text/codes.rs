@@ -144,12 +144,7 @@ impl CodeList {
     ///
     /// # Errors
     /// The name is not in the list.
-    pub fn code(&self, text: &str) -> Result<String, &'static str> {
-        self.code_typed(text).map_err(|it| it.template())
-    }
-
-    #[doc(hidden)]
-    pub fn code_typed(&self, text: &str) -> Result<String, FaultReason> {
+    pub fn code(&self, text: &str) -> Result<String, FaultReason> {
         let text = text.trim();
         if is_digits(text) {
             return Ok(format!("{text:0>2}"));

@@ -20,12 +20,7 @@ const INCOMPLETE: FaultReason = reasons::DATE_PARTIAL;
 ///
 /// # Errors
 /// The likely cause, without the value.
-pub fn date(text: &str) -> Result<v1::Date, &'static str> {
-    date_typed(text).map_err(|it| it.template())
-}
-
-#[doc(hidden)]
-pub fn date_typed(text: &str) -> Result<v1::Date, FaultReason> {
+pub fn date(text: &str) -> Result<v1::Date, FaultReason> {
     let mut text = text.trim();
     // Exports append midnight. Any other time may be the result of a time zone shift.
     if let Some((day, time)) = text.split_once([' ', 'T'])

@@ -145,13 +145,8 @@ pub fn is_everyday_word(text: &str) -> bool {
 /// Returns the protocol number of one of `words`, or of its Vietnamese translation.
 ///
 /// # Errors
-/// A message that lists the choices.
-pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, String> {
-    word_typed(text, words).map_err(|it| it.to_string())
-}
-
-#[doc(hidden)]
-pub fn word_typed(text: &str, words: &[(&str, i32)]) -> Result<i32, FaultReason> {
+/// A reason that lists the choices.
+pub fn word(text: &str, words: &[(&str, i32)]) -> Result<i32, FaultReason> {
     if let Some((_, number)) = words.iter().find(|(known, _)| *known == text) {
         return Ok(*number);
     }

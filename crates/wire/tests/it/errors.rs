@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banyan_domain::FieldFault;
+use banyan_domain::internal::Fault;
 use banyan_wire::errors::{Code, Kind, from_status, status, to_status};
 use banyan_wire::v1::ErrorDetail;
 
@@ -69,8 +69,8 @@ fn a_detail_survives_its_way_through_a_status() {
 #[test]
 fn faults_of_a_request_are_all_in_its_detail() {
     let faults = [
-        FieldFault::new("data.sex", "must be given"),
-        FieldFault::new("pin", "must be 12 digits"),
+        Fault::new("data.sex", "must be given"),
+        Fault::new("pin", "must be 12 digits"),
     ];
     let detail = ErrorDetail::invalid_fields(&faults);
     assert_eq!(detail.message, "data.sex: must be given; and 1 more");
@@ -80,8 +80,8 @@ fn faults_of_a_request_are_all_in_its_detail() {
 
 #[test]
 fn faults_that_no_client_would_take_are_counted() {
-    let faults: Vec<FieldFault> = (0..1_000)
-        .map(|place| FieldFault::new(format!("pins[{place}]"), "must be 12 digits"))
+    let faults: Vec<Fault> = (0..1_000)
+        .map(|place| Fault::new(format!("pins[{place}]"), "must be 12 digits"))
         .collect();
     let detail = ErrorDetail::invalid_fields(&faults);
     assert_eq!(detail.faults.len(), 41);

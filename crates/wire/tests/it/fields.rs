@@ -91,7 +91,7 @@ proptest! {
     ) {
         let (entry, mut data) = (Entry::all().nth(at).unwrap(), v1::PersonData::default());
         if let Err(cause) = entry.slot(&mut data).set(&typed) {
-            prop_assert!(!cause.contains("ZQX7"));
+            prop_assert!(!cause.to_string().contains("ZQX7"));
         }
         drop_empty(&mut data);
         prop_assert_eq!(select(data, |it| it.field != entry.field), v1::PersonData::default());

@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::anyhow;
 use banyan_client::{Submission, SubmitOptions, new_key};
 use banyan_domain::cards::CardRule;
-use banyan_import::forms::{Format, OpenError, cards};
+use banyan_import::forms::{Format, OpenFault, cards};
 use banyan_import::internal::run_with_outcomes;
 use banyan_import::pipeline::{self, Fault, ImportError, Reject, Row};
 use banyan_import::table::write_workbook;
@@ -97,7 +97,7 @@ impl Import {
         cards::Reader::open(input, format.unwrap_or(Format::Csv), &settings).map_err(|error| {
             let failure = Failure::because(Exit::Usage, &error);
             match error {
-                OpenError::Header(_) => failure.with_advice(
+                OpenFault::Header(_) => failure.with_advice(
                     "Assign a column with --map 3=issued, or ignore it with --map 3=-.",
                 ),
                 _ => failure,
@@ -127,7 +127,7 @@ impl Import {
                 .into_iter()
                 .map(|it| Fault {
                     field: it.column,
-                    message: it.message,
+                    message: it.reason.to_string(),
                 })
                 .collect()),
         };

@@ -173,7 +173,7 @@ fn check_file(reader: &mut Rows) -> Result<Found, Failure> {
         };
         let rejects: Vec<_> = match &row.content {
             Err(faults) => (faults.iter())
-                .map(|it| reject(it.column.clone(), it.message.clone(), String::new()))
+                .map(|it| reject(it.column.clone(), it.reason.to_string(), String::new()))
                 .collect(),
             Ok(command) => {
                 let Some(key) = row_of(command).and_then(|it| RowKey::from_code(it.repeats)) else {

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::io::{self, BufRead as _};
 
+use banyan_domain::internal::FaultReason;
 use banyan_import::forms::{self, Collection, Format, Reader, Row, Settings};
 
 use banyan_import::internal::{List, Rivals};
@@ -30,7 +31,7 @@ enum Source {
 
 impl Source {
     fn open(import: &Import, settings: &Settings, mut input: Input) -> Result<Self, Failure> {
-        let options = import.table.options();
+        let options = &settings.table;
         let format = import.format.map(Format::from);
         if format.is_none() && is_xml(import, &mut input)? {
             if import
@@ -53,7 +54,7 @@ impl Source {
                 ));
             }
             let collection =
-                Collection::open(input, &options, office, document).map_err(unreadable)?;
+                Collection::open(input, options, office, document).map_err(unreadable)?;
             return Ok(Self::Xml(Box::new(
                 collection.with_ethnic_codes(settings.ethnic_codes),
             )));
@@ -61,11 +62,11 @@ impl Source {
         let format = format
             .or_else(|| Format::of_path(&import.file))
             .unwrap_or(Format::Csv);
-        let reader = Reader::open_as(input, format, &options, settings, &|| false);
+        let reader = Reader::open(input, format, settings, &|| false);
         reader.map(|it| Self::Table(Box::new(it))).map_err(|error| {
             let failure = Failure::because(Exit::Usage, &error);
             match error {
-                forms::OpenError::Header(_) | forms::OpenError::Empty => failure
+                forms::OpenFault::Header(_) | forms::OpenFault::Empty => failure
                     .with_advice(
                         "Assign a column with --map 3=full_name, or ignore it with --map 3=-. Supply a \
                          missing one with --office, --document or --set COLUMN=VALUE.",
@@ -118,10 +119,16 @@ impl Rows {
     }
 
     pub(super) fn notes(&self) -> Vec<String> {
-        match &self.source {
+        self.notes_except(&[])
+    }
+
+    pub(super) fn notes_except(&self, unwanted: &[FaultReason]) -> Vec<String> {
+        let notes = match &self.source {
             Source::Table(reader) => reader.notes(),
             Source::Xml(collection) => collection.notes(),
-        }
+        };
+        let wanted = notes.iter().filter(|note| !unwanted.contains(note));
+        wanted.map(ToString::to_string).collect()
     }
 
     pub(super) fn blank_rows(&self) -> u64 {

@@ -118,8 +118,7 @@ pub(super) async fn run(
     })?;
     (shape.rows, shape.rejects) = (summary.progress.settled, rejects);
     // An update does not use the reader's defaults.
-    let mut notes = reader.notes();
-    notes.retain(|it| ![reasons::NOTE_NATIONALITY, reasons::NOTE_PROVINCE].contains(&it.as_str()));
+    let notes = reader.notes_except(&[reasons::NOTE_NATIONALITY, reasons::NOTE_PROVINCE]);
     print_notes(global, &notes, &[]);
     let as_of = destination.stalest_dry_run();
     shape.as_of = as_of.as_ref().map(AsOf::of);

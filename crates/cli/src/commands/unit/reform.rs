@@ -281,14 +281,15 @@ impl File {
         let read = if self.file.as_os_str() == "builtin:2025-07" {
             reforms::read(reforms::JULY_2025, &options)
         } else {
-            let file = std::fs::File::open(&self.file).map_err(reforms::ReadError::from);
+            let file = std::fs::File::open(&self.file).map_err(reforms::ReadFault::from);
             file.and_then(|file| reforms::read(BufReader::new(file), &options))
         };
         read.map_err(|error| match error {
-            reforms::ReadError::Rows(found) => {
+            reforms::ReadFault::Rows(found) => {
                 let mut faults = Faults::default();
-                for fault in found {
-                    faults.add(&fault.field, fault.message);
+                for (line, fault) in found {
+                    let field = format!("line {line}, {}", fault.column);
+                    faults.add(&field, fault.reason.to_string());
                 }
                 Failure::invalid("the file has invalid rows", faults.0)
             }

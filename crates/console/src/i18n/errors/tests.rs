@@ -58,17 +58,8 @@ fn reason_codes() -> Vec<String> {
         declared(&source_of("fingerprint/src"), "Refusal", "print"),
     ]
     .concat();
-    for (family, table) in [
-        ("fault", reasons::ALL),
-        ("import", banyan_import::reasons::ALL),
-    ] {
-        for (name, template) in table {
-            let message = reasons::fill(template, &[&1, &2, &3, &4]);
-            let reason = Cause::decode_from(family, table, &message).unwrap().reason;
-            assert_eq!(reason, format!("{family}.{}", name.to_lowercase()));
-            all.push(reason);
-        }
-    }
+    let faults = reasons::ALL.iter().chain(banyan_import::reasons::ALL);
+    all.extend(faults.map(|reason| reason.code().unwrap()));
     for call in [".because(", "Cause::new("] {
         let literals = service
             .split(call)
@@ -138,9 +129,9 @@ fn the_cause_decides_and_the_message_is_never_shown() {
         ))),
         expected
     );
-    let fault = Text::<3>::new_typed("Vinh").unwrap_err().at("name");
+    let fault = Text::<3>::new("Vinh").unwrap_err().at("name");
     assert_eq!(
-        text(ErrorDetail::of_faults(&[fault])),
+        text(ErrorDetail::invalid_fields(&[fault])),
         "Đã nhập 4 ký tự, tối đa là 3 ký tự."
     );
     for code in Code::ALL {
@@ -154,10 +145,10 @@ fn the_cause_decides_and_the_message_is_never_shown() {
 
 #[test]
 fn nested_messages_of_a_list_are_translated_throughout() {
-    use banyan_import::reasons::typed::{IN_FILE, IN_SHEET, NO_HEADER};
+    use banyan_import::reasons::{IN_FILE, IN_SHEET, NO_HEADER};
     let reason = IN_FILE.with_reason(IN_SHEET.with(&[&2]).with_reason(NO_HEADER));
     let text = Language::Vietnamese.reason_text(&reason);
     assert!(text.contains("Trang tính 2: Dòng đầu là dữ liệu"), "{text}");
-    let sex = reasons::typed::ONE_OF.with(&[&"male, female, unknown"]);
+    let sex = reasons::ONE_OF.with(&[&"male, female, unknown"]);
     assert!(Language::Vietnamese.reason_text(&sex).contains("nam, nữ"));
 }

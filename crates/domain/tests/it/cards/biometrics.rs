@@ -204,7 +204,7 @@ fn a_childs_exemptions_are_judged_at_approval() {
         images
             .missing
             .extend(ImagePosition::ALL[..10].iter().map(|it| (*it, missing)));
-        assert!(images.faults_without_portrait().is_empty());
+        assert!(images.faults(false).is_empty());
         registry.steps(&[CardStep::Apply(CardGround::FirstIssue)]);
         let result = registry.step(CardStep::Capture(images)).and_then(|()| {
             if matching {

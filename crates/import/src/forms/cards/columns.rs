@@ -4,7 +4,8 @@ use std::str::FromStr;
 
 use crate::forms::header::label;
 use crate::forms::names::{REFUSAL, Target};
-use crate::forms::{Column, HeaderFault, OpenError};
+use crate::forms::{Column, HeaderFault, OpenFault};
+use crate::reasons;
 use crate::values::{self, is_one_of, same_words};
 
 /// What a column is read as.
@@ -128,11 +129,9 @@ pub(super) fn resolve(
     names: &[String],
     map: &[Mapping],
     needs_holder: bool,
-) -> Result<Vec<Field>, OpenError> {
+) -> Result<Vec<Field>, OpenFault> {
     if names.iter().any(|it| values::date(it).is_ok()) {
-        return Err(OpenError::Malformed(
-            "the first row is data: add a header above it".into(),
-        ));
+        return Err(OpenFault::Malformed(reasons::NO_HEADER));
     }
     let mut known = Vec::from_iter(names.iter().map(|it| field_of(it, map)));
     let is_header = known.iter().flatten().count() >= REQUIRED.len();
@@ -143,18 +142,14 @@ pub(super) fn resolve(
             }
             Err(_) if names.iter().any(|name| same_words(source, name)) => {}
             _ => {
-                return Err(OpenError::Malformed(format!(
-                    "--map {source} matches no column"
-                )));
+                return Err(OpenFault::Malformed(reasons::MAP_SOURCE.with(&[source])));
             }
         }
     }
     let (mut fields, mut fault) = (Vec::new(), HeaderFault::default());
     for (position, (name, field)) in (1..).zip(names.iter().zip(known)) {
         match field {
-            None if !name.is_empty() => fault
-                .unknown
-                .push(label(position, name, is_header).to_string()),
+            None if !name.is_empty() => fault.unknown.push(label(position, name, is_header)),
             Some(Field::Name(2)) => {}
             Some(field) if field.is_read() && fields.contains(&field) => {
                 fault.repeated.push(field.name().to_owned())
@@ -176,7 +171,7 @@ pub(super) fn resolve(
     if fault == HeaderFault::default() {
         Ok(fields)
     } else {
-        Err(OpenError::Header(fault))
+        Err(OpenFault::Header(fault))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Turns the cells of a row into the step that imports its card.
 
-use banyan_domain::internal::FaultReason;
-use banyan_domain::{CalendarDate, FieldFault, Pin};
+use banyan_domain::internal::{Fault, FaultReason};
+use banyan_domain::{CalendarDate, Pin};
 use banyan_wire::person::{birth_date_from_wire, date_from_wire, name_from_wire};
 use banyan_wire::v1::{self, CardState};
 
@@ -81,7 +81,7 @@ impl Values {
             _ if text.is_empty() => {}
             Field::Pin => {
                 self.pin = values::personal_number(text, 12)?;
-                Pin::parse(&self.pin).map_err(|fault| fault.to_string())?;
+                Pin::parse(&self.pin)?;
             }
             Field::Issued => card.issued = Some(day(text)?),
             Field::Expires if is_one_of(text, NEVER) => card.never_expires = true,
@@ -106,8 +106,8 @@ impl Values {
     }
 }
 
-fn cause(faults: Vec<FieldFault>) -> FaultReason {
-    Vec::from_iter(faults.into_iter().map(|it| it.message))
+fn cause(faults: Vec<Fault>) -> FaultReason {
+    Vec::from_iter(faults.into_iter().map(|it| it.reason.to_string()))
         .join("; ")
         .into()
 }

@@ -8,7 +8,7 @@ use super::*;
 const PIN: &str = "040190000001";
 
 /// Each row as its issue date, expiry, state and given name, or as its first fault.
-fn read(input: &[u8], format: Format, settings: &Settings) -> Result<Vec<String>, OpenError> {
+fn read(input: &[u8], format: Format, settings: &Settings) -> Result<Vec<String>, OpenFault> {
     let show = |row: io::Result<Row>| match row.unwrap().content {
         Ok(step) => {
             assert_eq!(step.pin, PIN);
@@ -20,7 +20,7 @@ fn read(input: &[u8], format: Format, settings: &Settings) -> Result<Vec<String>
             parts.extend(card.name.map(|it| it.given));
             parts.join(" ")
         }
-        Err(faults) => format!("{}: {}", faults[0].column, faults[0].message),
+        Err(faults) => format!("{}: {}", faults[0].column, faults[0].reason),
     };
     Ok(Reader::open(input, format, settings)?.map(show).collect())
 }

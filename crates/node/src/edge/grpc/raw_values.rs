@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use banyan_consensus::ENTRY_BYTES_MAX;
+use banyan_domain::Role;
+use banyan_domain::internal::Fault;
 use banyan_domain::limits::BATCH_COMMANDS_MAX;
-use banyan_domain::{FieldFault, Role};
 use banyan_service::pipeline::errors::{propose_detail, storage_detail, view_detail};
 use banyan_service::{CallContext, ServiceParts};
 use banyan_wire::errors::{self, Code};
@@ -175,11 +176,11 @@ fn check_values(values: &[RawValue]) -> Result<(), ErrorDetail> {
         let (key, length) = (value.key.len(), value.value.len());
         if !(1..=KEY_BYTES_MAX).contains(&key) {
             let rule = format!("must have 1 to {KEY_BYTES_MAX} bytes, has {key}");
-            faults.push(FieldFault::new(format!("values[{place}].key"), rule));
+            faults.push(Fault::new(format!("values[{place}].key"), rule));
         }
         if length > VALUE_BYTES_MAX {
             let rule = format!("must have at most {VALUE_BYTES_MAX} bytes, has {length}");
-            faults.push(FieldFault::new(format!("values[{place}].value"), rule));
+            faults.push(Fault::new(format!("values[{place}].value"), rule));
         }
     }
     if faults.is_empty() {

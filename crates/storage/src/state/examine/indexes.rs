@@ -118,7 +118,8 @@ impl<S: Records + Sync> StateView<S> {
                 }
                 if tag == schema::PIN {
                     let number = schema::parse_pin_key(key).unwrap_or_default();
-                    let pin = Pin::parse(&format!("{number:012}")).map_err(|rule| fault(rule.0))?;
+                    let pin = Pin::parse(&format!("{number:012}"))
+                        .map_err(|rule| fault(rule.to_string()))?;
                     let here = PinPage::of(&pin);
                     if page != Some(here) {
                         stored.count_page(page.replace(here), used);
