@@ -141,7 +141,7 @@ bench-tools:
 
 bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md. QUICK=1 runs a smoke test
 	@$(build_env)
-	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench --bin banyan-bench-node
+	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
 	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick) $(if $(BASELINE),--baseline "$(BASELINE)")
 	if [ -n "$(QUICK)" ]; then
 	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
@@ -283,7 +283,7 @@ test-full: rocksdb prometheus chaos-tools ## Run the slow tests, those that need
 	if [ -n "$${BANYAN_TEST_DATA:-}" ]; then
 	  BANYAN_TEST_DATA=$$(realpath "$$BANYAN_TEST_DATA") cargo test --locked --workspace --tests -- --ignored $(SLOW_DATASET)
 	fi
-	cargo test --locked --workspace --bin banyan-bench --test bench --no-fail-fast -- --include-ignored
+	cargo test --locked --workspace --bin banyan-bench --no-fail-fast -- --include-ignored
 
 .PHONY: test-upgrade
 test-upgrade: rocksdb ## Upgrade a cluster of the previous release under load; builds that release from git, or uses OLD_BIN

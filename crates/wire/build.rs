@@ -39,7 +39,6 @@ const FILES: &[&str] = &[
     "banyan/internal/v1/facts.proto",
     "banyan/internal/v1/links.proto",
     "banyan/internal/v1/replicas.proto",
-    "banyan/internal/v1/values.proto",
 ];
 
 const SERDE: &str = "#[derive(serde::Serialize, serde::Deserialize)] #[serde(default)]";

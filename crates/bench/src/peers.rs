@@ -6,7 +6,6 @@ mod delay;
 mod kills;
 mod learners;
 mod overload;
-mod raw;
 mod transfer;
 
 use std::collections::BTreeMap;
@@ -134,7 +133,6 @@ impl Bench {
                 Phase::Transfer => Box::pin(transfer::measure(self)).await,
                 Phase::Learners => Box::pin(learners::measure(self)).await,
                 Phase::Compaction => Box::pin(compaction::measure(self)).await,
-                Phase::Raw => Box::pin(raw::measure(self)).await,
                 Phase::Kills => Box::pin(kills::measure(self)).await,
                 Phase::Delay => Box::pin(delay::measure(self)).await,
             }

@@ -18,7 +18,6 @@ pub(crate) enum Phase {
     Transfer,
     Learners,
     Compaction,
-    Raw,
     Kills,
     Delay,
 }
@@ -39,10 +38,6 @@ const ROWS: &[(Phase, Row, u32, &[System])] = &[
     (Phase::Transfer, TransferWrites, 5, &[Banyan, BanyanTransferring]),
     (Phase::Learners, LearnerWrites, 5, &[Banyan, BanyanLearners]),
     (Phase::Compaction, CompactionWrites, 5, &[Banyan, BanyanCompacting]),
-    (Phase::Raw, RawWrites256, 3, &[Etcd, Postgres, Banyan]),
-    (Phase::Raw, RawStreamWrites, 3, &[Banyan]),
-    (Phase::Raw, RawBatch, 3, &[Banyan]),
-    (Phase::Raw, RawWrite1, 3, &[Etcd, Banyan]),
     (Phase::Kills, LeaderKill, 3, &[Etcd, EtcdFast, Banyan, BanyanWide]),
     (Phase::Delay, DelayedWrites, 3, &[BanyanUndelayed, BanyanDelayed]),
 ];
@@ -111,7 +106,6 @@ impl Selection {
         let phase = rows.first()?.0;
         let seconds = self.seconds.unwrap_or(match phase {
             _ if self.quick => 1,
-            Phase::Raw => 2,
             Phase::Peers | Phase::Kills => 3,
             _ => 4,
         });

@@ -160,8 +160,8 @@ mod tests {
     use crate::rows::Row::{RegistryWrites256, SteadyWrites};
     use crate::rows::System::{Banyan, Etcd};
 
-    /// The keys of the first release.
-    const PROMISED: [&str; 22] = [
+    /// The keys of the first release that are still measured.
+    const PROMISED: [&str; 17] = [
         "registry_writes_256_to_etcd",
         "registry_writes_256_to_postgres",
         "registry_stream_writes_to_etcd",
@@ -169,11 +169,6 @@ mod tests {
         "registry_write_1_p50_to_etcd",
         "registry_write_1_p50_to_postgres",
         "registry_batch_to_etcd",
-        "raw_writes_256_to_etcd",
-        "raw_writes_256_to_postgres",
-        "raw_stream_writes_to_etcd",
-        "raw_write_1_p50_to_etcd",
-        "raw_batch_to_etcd",
         "local_read_64_to_etcd",
         "local_read_64_to_postgres",
         "local_stream_read_to_postgres",
@@ -207,7 +202,7 @@ mod tests {
     #[test]
     fn results_have_every_released_key_and_no_duplicate() {
         let mut results = Results::default();
-        let reasons = BTreeMap::from([(Row::RawBatch, "a reason".to_owned())]);
+        let reasons = BTreeMap::from([(Row::RegistryBatch, "a reason".to_owned())]);
         results.settle(&reasons);
         let written: serde_json::Value =
             serde_json::from_slice(&serde_json::to_vec(&results).unwrap()).unwrap();
@@ -226,7 +221,7 @@ mod tests {
                 "{name}"
             );
         }
-        assert_eq!(written["missing"]["raw_batch_to_etcd"], "a reason");
+        assert_eq!(written["missing"]["registry_batch_to_etcd"], "a reason");
     }
 
     #[test]

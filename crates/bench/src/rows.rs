@@ -23,14 +23,6 @@ pub(crate) enum Row {
     #[serde(rename = "linearizable_64")]
     #[value(name = "linearizable_64")]
     Linearizable64,
-    #[serde(rename = "raw_writes_256")]
-    #[value(name = "raw_writes_256")]
-    RawWrites256,
-    RawStreamWrites,
-    #[serde(rename = "raw_write_1")]
-    #[value(name = "raw_write_1")]
-    RawWrite1,
-    RawBatch,
     Overload,
     TransferWrites,
     LearnerWrites,
@@ -50,10 +42,6 @@ impl Row {
             Row::LocalRead64 => "Unary local reads",
             Row::LocalStreamRead => "Streamed local reads",
             Row::Linearizable64 => "Linearizable reads",
-            Row::RawWrites256 => "Unary raw writes",
-            Row::RawStreamWrites => "Streamed raw writes",
-            Row::RawWrite1 => "Raw writes, one client",
-            Row::RawBatch => "Batched raw writes",
             Row::Overload => "Overload",
             Row::TransferWrites => "Snapshot transfer",
             Row::LearnerWrites => "Learners",

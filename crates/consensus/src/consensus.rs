@@ -13,7 +13,7 @@ use std::{
 
 use banyan_domain::{Envelope, NodeId, Outcome, Position};
 use banyan_storage::{TimeChange, UpgradeStep};
-use banyan_wire::internal_v1::{AccessAnchors, FeedUpdate, RawValue};
+use banyan_wire::internal_v1::{AccessAnchors, FeedUpdate};
 use openraft::{
     Raft, RaftNetworkFactory,
     async_runtime::watch::WatchReceiver as _,
@@ -39,7 +39,7 @@ use crate::{
     log::{compaction, payload},
     network::shared::{SharedNetwork, TransferWire},
     network::{Admission, PeerNetwork, TlsError, tls},
-    parts::{Parts, RawValues, StartOptions},
+    parts::{Parts, StartOptions},
     reads::barrier::{Barriers, Freshness, LeaderBarriers},
     settings::{SettingsError, Timing, raft_config},
     state::{Incarnation, Retired, StateMachine},
@@ -98,7 +98,6 @@ where
     stopping: AtomicBool,
     stay: LeaderPin,
     avoided: Avoided,
-    raw_values: RawValues,
     clock: Arc<dyn Clock>,
     clocks: VoterClocks,
     retired: Retired,
@@ -166,11 +165,10 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             preference,
             clock,
             clock_offset_max,
-            raw_values,
         } = options;
         tls::check_own(&tls, &cluster, node.node.get())?;
         Box::pin(crate::refill::apply_what_is_readable(&stores)).await;
-        let state = StateMachine::new(stores.state.clone()).with_raw_values(raw_values);
+        let state = StateMachine::new(stores.state.clone());
         let (patient, fault) = (Arc::clone(&state.patient), stores.fault());
         let mut admission = Admission::new(cluster.clone(), state.retired());
         let (name, links, voters) = (cluster.clone(), admission.links(), state.voters());
@@ -209,7 +207,7 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             clock,
             clock_offset_max,
         };
-        let consensus = Self::assemble(parts, Some(peers), raw_values).await?;
+        let consensus = Self::assemble(parts, Some(peers)).await?;
         let _ = patient.set(stores.fault());
         Ok(consensus)
     }
@@ -230,13 +228,12 @@ where
         NF: RaftNetworkFactory<TypeConfig<R>>,
         NF::Network: NetSnapshot<TypeConfig<R>, SnapshotData = SM::SnapshotData>,
     {
-        Self::assemble(parts, None, RawValues::Refused).await
+        Self::assemble(parts, None).await
     }
 
     async fn assemble<LS, NF>(
         parts: Parts<LS, SM, NF>,
         peers: Option<Peers<R>>,
-        raw_values: RawValues,
     ) -> Result<Self, StartError>
     where
         LS: RaftLogStorage<TypeConfig<R>>,
@@ -305,7 +302,6 @@ where
             stopping: AtomicBool::new(false),
             stay,
             avoided,
-            raw_values,
             retired: parts.retired,
             incarnation: parts.incarnation,
             peers,
@@ -593,23 +589,6 @@ where
         self.check_leads()?;
         self.check_space()?;
         self.inner.proposer.propose(&envelopes, within).await
-    }
-
-    /// Proposes raw values and waits, at most `within`, until they are stored on this node; they share one log entry, whose position is
-    /// returned. A value replaces what stood under its key.
-    ///
-    /// # Errors
-    /// See [`ProposeError`]; [`ProposeError::RawValuesRefused`] unless this node was started with [`RawValues::Carried`].
-    pub async fn put_values(
-        &self,
-        values: &[RawValue],
-        within: Duration,
-    ) -> Result<Position, ProposeError> {
-        if self.inner.raw_values == RawValues::Refused {
-            return Err(ProposeError::RawValuesRefused);
-        }
-        self.check_leads()?;
-        self.inner.proposer.put_values(values, within).await
     }
 
     /// After which time so many commands of one caller should come back, if this node leads and would refuse them for load; `on_their_way` commands of

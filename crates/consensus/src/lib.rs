@@ -55,7 +55,7 @@ pub use leader::voter_clocks::{ClockVerdict, OFFSET_MAX};
 pub use log::payload::PayloadFault;
 pub use log::{LogAdapter, LogDisk, LogFloor, LogReader, LogSize, StreamFloor};
 pub use network::{Admission, Peer, PeerTls};
-pub use parts::{Parts, RawValues, StartOptions};
+pub use parts::{Parts, StartOptions};
 pub use reads::barrier::{Barrier, BarrierError, BarrierWire, Confirmed, FreshAsOf, Urgency};
 pub use reads::memory::{Memory, Origin};
 pub use reads::snapshot::{ReadLevel, ReadRefusal, ReadSnapshot, Snapshots, TooStale};

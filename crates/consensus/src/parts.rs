@@ -17,17 +17,6 @@ use crate::{
     state::{Incarnation, Retired},
 };
 
-/// Whether a node takes raw values into its log and its state. All nodes of a cluster must be started alike: one that refuses them stops at an
-/// entry that holds some.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum RawValues {
-    /// A registry: commands only. What every production node is.
-    #[default]
-    Refused,
-    /// A cluster that is measured beside systems which store values by key (ADR 0027).
-    Carried,
-}
-
 /// What a node's part in consensus is started with, in production.
 pub struct StartOptions {
     /// The cluster's name, as in certificates and in the data directory.
@@ -51,8 +40,6 @@ pub struct StartOptions {
     pub clock: Arc<dyn Clock>,
     /// So far may the clocks of two voters be apart: [`OFFSET_MAX`](crate::OFFSET_MAX) in a registry.
     pub clock_offset_max: Duration,
-    /// Refused, but in clusters of the bench.
-    pub raw_values: RawValues,
 }
 
 impl fmt::Debug for StartOptions {

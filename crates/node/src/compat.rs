@@ -8,7 +8,7 @@ pub mod services {
     };
 
     pub use crate::edge::forwarded::Forwarded;
-    pub use crate::edge::grpc::{AdminService, RawValuesService, RegistryService};
+    pub use crate::edge::grpc::{AdminService, RegistryService};
 }
 
 pub mod places {

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use banyan_node::config::{Loaded, NodeConfig, check_file, check_keys};
-use banyan_node::program::{self, RawValues, exit};
+use banyan_node::program::{self, exit};
 use clap::{CommandFactory as _, Parser, Subcommand};
 use serde::Serialize;
 
@@ -132,8 +132,7 @@ fn main() -> ExitCode {
             let first_start = program::first_start(arguments.first_start);
             // A cancelled job may still be reading table files. Returning from `main` would destroy
             // RocksDB's static objects under it.
-            program::run(&config, first_start, RawValues::Refused)
-                .map(|_| signal_hook::low_level::exit(0))
+            program::run(&config, first_start).map(|_| signal_hook::low_level::exit(0))
         }
         // clap has refused this already.
         (None, None) => Ok(ExitCode::from(2)),

@@ -1,5 +1,5 @@
 //! A node as a process: started from a configuration file, stopped by signals, ended by faults, known by its exit code. `banyand` is this and a
-//! command line; the bench starts the same node with raw values, which no configuration allows (ADR 0027).
+//! command line.
 
 #![expect(
     clippy::disallowed_methods,
@@ -23,7 +23,6 @@ use crate::node::{Ended, ExamineError, Listeners, LoadingError, Node, StartError
 use crate::open_files::{self, OpenFilesError};
 use crate::{hardening, logging};
 
-pub use banyan_consensus::RawValues;
 pub use banyan_storage::FirstStart;
 
 /// How the process ends, for a supervisor to tell apart.
@@ -141,11 +140,7 @@ enum Wake {
 ///
 /// # Errors
 /// That it does not start; [`exit_code`] tells the kinds apart.
-pub fn run(
-    file: &Path,
-    first_start: FirstStart,
-    raw_values: RawValues,
-) -> anyhow::Result<ExitCode> {
+pub fn run(file: &Path, first_start: FirstStart) -> anyhow::Result<ExitCode> {
     let Loaded {
         config,
         unknown_keys,
@@ -172,20 +167,8 @@ pub fn run(
         Next::Stop => exit_at_once(0),
     }
     let listeners = Listeners::bind(&config)?;
-    if raw_values == RawValues::Carried {
-        tracing::warn!(
-            "this node accepts raw values: use it for benchmarks only, not as a registry"
-        );
-    }
     let mut faults = banyan_storage::FaultCell::default();
-    let started = Node::start_observed(
-        config,
-        listeners,
-        unknown_keys,
-        first_start,
-        raw_values,
-        &mut faults,
-    );
+    let started = Node::start_observed(config, listeners, unknown_keys, first_start, &mut faults);
     if started
         .as_ref()
         .is_err_and(|error| remedy.cures_start(error, &faults))

@@ -96,9 +96,9 @@ pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Guest, Incoming,
     InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest,
-    ManifestError, NameMatch, NameQuery, RawValue, ReadView, ReadersBusy, Records, Reserved,
-    Rewind, Series, Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep,
-    VerifiedCheckpoint, VerifyError, Violation, decide, open, schema,
+    ManifestError, NameMatch, NameQuery, ReadView, ReadersBusy, Records, Reserved, Rewind, Series,
+    Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep, VerifiedCheckpoint,
+    VerifyError, Violation, decide, open, schema,
 };
 pub use stores::{OpenError, Stores, purge_allowed};
 

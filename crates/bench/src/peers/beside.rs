@@ -12,7 +12,7 @@ use crate::figures::Figures;
 use crate::load::{self, Target, Window};
 use crate::rows::{Product, Row, System};
 use crate::systems::banyan::{self, BATCH, Banyan, Batches, VOTERS};
-use crate::systems::etcd::{self, Etcd, Gets, Puts, Values};
+use crate::systems::etcd::{self, Etcd, Gets, Puts};
 use crate::systems::postgres::{self, Postgres};
 use crate::systems::{Pins, Source};
 
@@ -29,20 +29,20 @@ const READ_PIPELINES: usize = 4;
 const WRITE_PIPELINES: usize = 64;
 
 /// A closed loop whose clients are connected.
-pub(super) type Load = Box<dyn Fn(Window) -> LocalBoxFuture<'static, Figures>>;
+type Load = Box<dyn Fn(Window) -> LocalBoxFuture<'static, Figures>>;
 
 /// Returns the number of calls that a row keeps in flight.
-pub(super) fn callers(row: Row) -> usize {
+fn callers(row: Row) -> usize {
     match row {
-        Row::RegistryWrite1 | Row::RawWrite1 => 1,
-        Row::RegistryBatch | Row::RawBatch => 4,
+        Row::RegistryWrite1 => 1,
+        Row::RegistryBatch => 4,
         Row::LocalRead64 | Row::Linearizable64 => 64,
         _ => 256,
     }
 }
 
 /// Makes a few calls to open the connections, and returns the row's load.
-pub(super) async fn prepare<T: Target>(row: Row, target: Arc<T>) -> Result<Load> {
+async fn prepare<T: Target>(row: Row, target: Arc<T>) -> Result<Load> {
     let callers = callers(row);
     send(&target, callers, 2 * callers as u64)
         .await
@@ -123,7 +123,7 @@ impl Loads {
         let mut etcd = Etcd::start(&folder, &bench.authority, etcd::Timing::Default).await?;
         bench.version("etcd", etcd.version().await?);
         let source = Source::new(Arc::clone(&bench.persons));
-        let puts = |channels| Puts::new(channels, Values::Records(source.clone()));
+        let puts = |channels| Puts::new(channels, source.clone());
         send(&puts(etcd.channels(etcd::MEMBERS)?), FILLERS, self.persons).await?;
         etcd.caught_up().await?;
         for (row, system) in rows {

@@ -12,7 +12,7 @@ use crate::proxy::Delay;
 use crate::rows::System;
 use crate::systems::banyan::{self, Banyan};
 use crate::systems::delayed::Delayed;
-use crate::systems::etcd::{self, Etcd, MEMBERS, Puts, Values};
+use crate::systems::etcd::{self, Etcd, MEMBERS, Puts};
 use crate::systems::{RETRY_PAUSE, Source};
 use crate::watched::interrupted;
 
@@ -50,7 +50,7 @@ pub(super) async fn measure(bench: &mut Bench) -> anyhow::Result<()> {
     let puts = |etcd: &Etcd| -> anyhow::Result<Arc<Puts>> {
         Ok(Puts::roaming(
             etcd.channels(MEMBERS)?,
-            Values::Records(source()),
+            source(),
             TRY_WITHIN,
             WRITERS,
         ))

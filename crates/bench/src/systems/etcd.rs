@@ -17,7 +17,6 @@ use tonic_prost::ProstCodec;
 use super::etcd_messages::{
     PutRequest, PutResponse, RangeRequest, RangeResponse, StatusRequest, StatusResponse, path,
 };
-use super::raw::RawSource;
 use super::{Pins, Source};
 use crate::authority::{Authority, Pair};
 use crate::load::{Failure, Target};
@@ -276,10 +275,10 @@ where
     Ok(answer.into_inner())
 }
 
-/// Puts of whole records by number, or of raw values.
+/// Puts of encoded registrations under the persons' numbers.
 pub(crate) struct Puts {
     channels: Vec<Channel>,
-    values: Values,
+    source: Source,
     /// `None`: there is one try, at the client's member.
     roaming: Option<Roaming>,
 }
@@ -291,19 +290,11 @@ struct Roaming {
     places: Vec<AtomicUsize>,
 }
 
-/// What is put.
-pub(crate) enum Values {
-    /// The encoded registration under the person's number.
-    Records(Source),
-    /// A raw value under its key.
-    Raw(RawSource),
-}
-
 impl Puts {
-    pub(crate) fn new(channels: Vec<Channel>, values: Values) -> Arc<Puts> {
+    pub(crate) fn new(channels: Vec<Channel>, source: Source) -> Arc<Puts> {
         Arc::new(Puts {
             channels,
-            values,
+            source,
             roaming: None,
         })
     }
@@ -311,7 +302,7 @@ impl Puts {
     /// Puts of so many clients, each of which goes to the next member when a try has no answer in this time.
     pub(crate) fn roaming(
         channels: Vec<Channel>,
-        values: Values,
+        source: Source,
         try_within: Duration,
         clients: usize,
     ) -> Arc<Puts> {
@@ -320,7 +311,7 @@ impl Puts {
         let places = places.collect();
         Arc::new(Puts {
             channels,
-            values,
+            source,
             roaming: Some(Roaming { try_within, places }),
         })
     }
@@ -330,21 +321,10 @@ impl Target for Puts {
     type Request = PutRequest;
 
     fn request(&self, _slot: usize) -> PutRequest {
-        match &self.values {
-            Values::Records(source) => {
-                let person = source.next();
-                PutRequest {
-                    key: key(&person.pin),
-                    value: person.record(),
-                }
-            }
-            Values::Raw(source) => {
-                let (key, value) = source.next();
-                PutRequest {
-                    key: key.into_bytes(),
-                    value,
-                }
-            }
+        let person = self.source.next();
+        PutRequest {
+            key: key(&person.pin),
+            value: person.record(),
         }
     }
 

@@ -5,7 +5,6 @@ pub(crate) mod delayed;
 pub(crate) mod etcd;
 pub(crate) mod etcd_messages;
 pub(crate) mod postgres;
-pub(crate) mod raw;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -23,12 +23,11 @@ use tokio::task::JoinSet;
 use tokio_postgres::{Client, Config, Statement};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
-use super::raw::RawSource;
 use super::{Pins, Source};
 use crate::authority::{Authority, Pair};
 use crate::process::{Launch, Running, free_ports};
 
-pub(crate) use calls::{Puts, Reads, Registrations};
+pub(crate) use calls::{Reads, Registrations};
 
 /// The user and group id of `nobody`.
 const NOBODY: u32 = 65_534;
@@ -45,7 +44,6 @@ const LOGGED_READ: &str = "with found as (select v.record, v.version, v.recorded
     join person_version v on v.person = p.id and v.version = p.version where p.pin = $1), \
     logged as (insert into access_log select now(), 'centre@central', 'measurement', id from found) \
     select record, version, recorded_at from found";
-const PUT: &str = "insert into raw_value (key, value) values ($1, $2) on conflict (key) do update set value = excluded.value";
 
 /// What differs from the defaults, besides ports, TLS and replication; told in the settings of a run.
 pub(crate) const TUNING: &[(&str, &str)] = &[
@@ -346,19 +344,6 @@ impl Postgres {
             .await?
             .batch_execute("vacuum analyze")
             .await?)
-    }
-
-    /// Raw values from so many clients.
-    ///
-    /// # Errors
-    /// That the primary refuses a connection.
-    pub(crate) async fn puts(
-        &self,
-        clients: usize,
-        source: RawSource,
-    ) -> anyhow::Result<Arc<Puts>> {
-        let sessions = self.sessions(clients, Role::Primary, PUT).await?;
-        Ok(Arc::new(Puts { sessions, source }))
     }
 
     /// Waits until all standbys have replayed what the primary has written.

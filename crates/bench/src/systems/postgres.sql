@@ -73,8 +73,6 @@ begin
 end
 $$;
 
-create table raw_value (key text primary key, value bytea not null);
-
 -- One row for each logged read. Like Banyan's access journal, it is append-only and has no index.
 create table access_log (
   read_at timestamptz not null,

@@ -24,7 +24,7 @@ use super::forwards::{never_sent, purpose_for};
 use super::{FRAME_BYTES_MAX, ForwardError, ForwardHandler, server::caller};
 use crate::log::payload::{self, Content};
 use crate::types::{Payload, TypeConfig};
-use crate::{Consensus, Member, RawValues, cluster::facts::propose_facts};
+use crate::{Consensus, Member, cluster::facts::propose_facts};
 
 pub(super) struct Relay<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> {
     consensus: Consensus<R, SM>,
@@ -162,7 +162,7 @@ async fn propose_payload<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
     bytes: Bytes,
     within: Duration,
 ) -> Result<(), String> {
-    let proposed = match payload::decode(0, &Payload::new(bytes), RawValues::Refused) {
+    let proposed = match payload::decode(0, &Payload::new(bytes)) {
         Ok(Content::Commands { envelopes, .. }) => {
             consensus.propose(envelopes, within).await.map(drop)
         }

@@ -10,7 +10,6 @@ use banyan_domain::Position;
 use banyan_storage::FaultCell;
 use banyan_storage::internal::apply_stall;
 use banyan_storage::{EntryKind, EntryResult, InstallError, StateEntry, StateStore};
-use banyan_wire::internal_v1::RawValue;
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
     EntryPayload, OptionalSend,
@@ -27,7 +26,6 @@ use super::{Incarnation, Retired, StateDisk, Voters};
 use crate::{
     cluster::facts::{self, Facts},
     log::payload::{self, Content},
-    parts::RawValues,
     reads::barrier::FreshAsOf,
     types::{
         Entry, LogId, Membership, Payload, Response, SnapshotMeta, StoredMembership, TypeConfig,
@@ -51,7 +49,6 @@ pub struct StateMachine<R, S = StateStore> {
     voters: Voters,
     facts: Facts,
     incarnation: Incarnation,
-    raw_values: RawValues,
     /// Set once consensus runs. From then on, apply waits if the state is too damaged for an entry.
     pub(crate) patient: Arc<OnceLock<FaultCell>>,
     runtime: PhantomData<fn() -> R>,
@@ -64,7 +61,7 @@ impl<R, S> fmt::Debug for StateMachine<R, S> {
 }
 
 impl<R, S> StateMachine<R, S> {
-    /// Over the state of this node. Raw values are refused.
+    /// Over the state of this node.
     pub fn new(state: S) -> Self {
         Self {
             state,
@@ -74,16 +71,9 @@ impl<R, S> StateMachine<R, S> {
             voters: Voters::default(),
             facts: Facts::default(),
             incarnation: Incarnation::default(),
-            raw_values: RawValues::Refused,
             patient: Arc::default(),
             runtime: PhantomData,
         }
-    }
-
-    /// The same, with another answer to raw values.
-    #[must_use]
-    pub(crate) fn with_raw_values(self, raw_values: RawValues) -> Self {
-        Self { raw_values, ..self }
     }
 
     /// The nodes that were taken out of the membership, as far as this node has applied it.
@@ -158,7 +148,6 @@ fn begins_anew(current: &Membership, next: &Membership) -> bool {
 enum Shape {
     Nothing,
     Outcomes,
-    Values,
     DigestMark,
 }
 
@@ -210,8 +199,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                 self.members.set_at = Some(entry.log_id);
                 self.members_entry()?
             }
-            EntryPayload::Normal(payload) => match decode::<R>(at, payload, self.raw_values).await?
-            {
+            EntryPayload::Normal(payload) => match decode::<R>(at, payload).await? {
                 Content::Commands {
                     time,
                     envelopes,
@@ -221,10 +209,6 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                     envelopes,
                     records,
                 },
-                Content::Values(values) => {
-                    let stored = |RawValue { key, value }| banyan_storage::RawValue { key, value };
-                    EntryKind::Values(values.into_iter().map(stored).collect())
-                }
                 Content::Upgrade(step) => EntryKind::Upgrade(step),
                 Content::Time(change) => EntryKind::Time(change),
                 Content::Anchors(anchors) => EntryKind::Anchors(anchors),
@@ -271,7 +255,6 @@ impl<R: AsyncRuntime> UnderWay<R> {
                 responder.send(match shape {
                     Shape::Nothing => Response::Nothing,
                     Shape::Outcomes => Response::Outcomes(result.outcomes),
-                    Shape::Values => Response::Values(result.position),
                     Shape::DigestMark => Response::DigestMark(result.position),
                 });
             }
@@ -289,20 +272,15 @@ fn shape(kind: &EntryKind) -> Shape {
         | EntryKind::Feed(_)
         | EntryKind::Time(_) => Shape::Nothing,
         EntryKind::Commands { .. } => Shape::Outcomes,
-        EntryKind::Values(_) => Shape::Values,
         EntryKind::DigestMark => Shape::DigestMark,
     }
 }
 
-async fn decode<R: AsyncRuntime>(
-    at: Position,
-    payload: Payload,
-    raw_values: RawValues,
-) -> Result<Content, io::Error> {
+async fn decode<R: AsyncRuntime>(at: Position, payload: Payload) -> Result<Content, io::Error> {
     let decoded = if payload.bytes().len() <= DECODE_INLINE_BYTES {
-        payload::decode(at.index, &payload, raw_values)
+        payload::decode(at.index, &payload)
     } else {
-        R::spawn_blocking(move || payload::decode(at.index, &payload, raw_values)).await?
+        R::spawn_blocking(move || payload::decode(at.index, &payload)).await?
     };
     decoded.map_err(|fault| {
         tracing::error!(%fault, "a committed entry cannot be applied: this node must stop");

@@ -64,9 +64,6 @@ pub enum ProposeError {
     /// This node is stopping. Not proposed.
     #[error("this node is stopping")]
     ShuttingDown,
-    /// Raw values, which this node does not carry. Not proposed.
-    #[error("this node does not accept raw values")]
-    RawValuesRefused,
     /// This node has failed and must stop. Not proposed by it.
     #[error("this node has failed")]
     Fault,

@@ -11,7 +11,6 @@ use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use banyan_domain::{Envelope, Outcome, Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
-use banyan_wire::internal_v1::RawValue;
 use openraft::{
     Raft, ServerState, async_runtime::watch::WatchReceiver as _, errors::Fatal,
     impls::OneshotResponder, raft::ClientWriteResult, storage::RaftStateMachine,
@@ -22,7 +21,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 use crate::{
     clock::Clock,
     leader::voter_clocks::{ClockVerdict, VoterClocks},
-    log::payload::{self, BatchKind, EncodedBatch},
+    log::payload,
     types::{CommittedLeader, Payload, Response, TypeConfig},
     writes::backpressure::{Admitted, Class, Load},
     writes::error::{ProposeError, RETRY_AFTER, refusal},
@@ -143,33 +142,6 @@ impl<R: AsyncRuntime> Proposer<R> {
             return Ok(Vec::new());
         }
         let encoded = payload::encode_commands(envelopes);
-        match self.submit_batch(encoded, within).await? {
-            Answer::Outcomes(outcomes) if outcomes.len() == envelopes.len() => Ok(outcomes),
-            _ => Err(ProposeError::OutcomeUnknown),
-        }
-    }
-
-    /// Proposes raw values and waits until they are stored; answers with the position of their entry.
-    pub(crate) async fn put_values(
-        &self,
-        values: &[RawValue],
-        within: Duration,
-    ) -> Result<Position, ProposeError> {
-        match self
-            .submit_batch(payload::encode_values(values), within)
-            .await?
-        {
-            Answer::Values(position) => Ok(position),
-            _ => Err(ProposeError::OutcomeUnknown),
-        }
-    }
-
-    /// Submits what one caller proposes, if there is room for it in an entry and among what is outstanding.
-    async fn submit_batch(
-        &self,
-        encoded: EncodedBatch,
-        within: Duration,
-    ) -> Result<Answer, ProposeError> {
         let (commands, bytes) = (encoded.count, encoded.bytes.len());
         if commands > ENTRY_COMMANDS_MAX || bytes > ENTRY_BYTES_MAX {
             return Err(ProposeError::TooLarge { commands, bytes });
@@ -182,8 +154,11 @@ impl<R: AsyncRuntime> Proposer<R> {
             Class::Single => &self.single,
             Class::Bulk => &self.bulk,
         };
-        self.submit(queue, Ask::Batch(encoded), Some(place), within)
-            .await
+        let ask = Ask::Batch(encoded);
+        match self.submit(queue, ask, Some(place), within).await? {
+            Answer::Outcomes(outcomes) if outcomes.len() == commands => Ok(outcomes),
+            _ => Err(ProposeError::OutcomeUnknown),
+        }
     }
 
     /// Proposes a digest mark; answers with its position once it is applied here.
@@ -366,7 +341,7 @@ impl UnderWay {
 fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
     let mut parts = Vec::new();
     let mut callers = Vec::new();
-    let (mut kind, mut commands, mut bytes) = (BatchKind::Commands, 0, 0);
+    let (mut commands, mut bytes) = (0, 0);
     let mut candidate = Some(first);
     while let Some(job) = candidate.take() {
         match &job.ask {
@@ -394,12 +369,10 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
             }
             Ask::Batch(encoded)
                 if callers.is_empty()
-                    || (encoded.kind == kind
-                        && commands + encoded.count <= ENTRY_COMMANDS_MAX
+                    || (commands + encoded.count <= ENTRY_COMMANDS_MAX
                         && bytes + encoded.bytes.len() <= ENTRY_BYTES_JOINED) =>
             {
                 if job.ticket.take() {
-                    kind = encoded.kind;
                     commands += encoded.count;
                     bytes += encoded.bytes.len();
                     parts.push(encoded.bytes.clone());
@@ -417,7 +390,7 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
         return None;
     }
     Some(Batch {
-        payload: payload::join(kind, stamp, parts.iter()),
+        payload: payload::join(stamp, parts.iter()),
         callers,
     })
 }
@@ -478,11 +451,6 @@ fn deliver(callers: Callers, response: Response) {
             for (count, caller) in callers {
                 let slice = outcomes.by_ref().take(count).collect();
                 caller.answer(Ok(Answer::Outcomes(slice)));
-            }
-        }
-        Response::Values(position) => {
-            for (_, caller) in callers {
-                caller.answer(Ok(Answer::Values(position)));
             }
         }
         Response::DigestMark(position) => {

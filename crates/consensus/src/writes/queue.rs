@@ -17,7 +17,7 @@ use crate::{
 
 /// What a caller waits for.
 pub(crate) enum Ask {
-    /// Commands or raw values, which share entries with those of other callers.
+    /// Commands, which share entries with those of other callers.
     Batch(EncodedBatch),
     /// A digest mark goes alone into its entry.
     DigestMark,
@@ -27,8 +27,6 @@ pub(crate) enum Ask {
 
 pub(crate) enum Answer {
     Outcomes(Vec<Outcome>),
-    /// The position of the entry that holds the caller's values.
-    Values(Position),
     DigestMark(Position),
     /// The entry was applied and has no result.
     Applied,

@@ -380,7 +380,6 @@ async fn a_node_does_not_start_under_anothers_certificate() {
             preference: banyan_consensus::Preference::default(),
             clock: std::sync::Arc::new(banyan_consensus::SystemClock),
             clock_offset_max: banyan_consensus::OFFSET_MAX,
-            raw_values: banyan_consensus::RawValues::Refused,
         };
         let refused = banyan_consensus::production::start(options).await;
         assert!(

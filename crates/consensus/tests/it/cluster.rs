@@ -10,8 +10,8 @@ use std::{
 };
 
 use banyan_consensus::{
-    Clock, Consensus, LogPolicy, Member, OFFSET_MAX, Preference, ProposeError, RawValues,
-    StartOptions, Status, SystemClock, Timing,
+    Clock, Consensus, LogPolicy, Member, OFFSET_MAX, Preference, ProposeError, StartOptions,
+    Status, SystemClock, Timing,
     recovery::{self, RecoveryError},
 };
 use banyan_domain::{NodeId, Outcome};
@@ -54,8 +54,6 @@ pub(crate) struct Cluster {
     pub(crate) preference: Preference,
     /// So far may clocks be apart for the nodes that are started from now on.
     pub(crate) clock_offset_max: Duration,
-    /// The answer to raw values of the nodes that are started from now on.
-    pub(crate) raw_values: RawValues,
     /// Sees the installations of the nodes that are started from now on.
     pub(crate) install_observer: Option<fn(InstallStep)>,
     /// Bytes a second that the snapshots of each node take which is started from now on.
@@ -110,7 +108,6 @@ impl Cluster {
             timing: Timing::millis(100, 1_500, 3_000),
             preference: Preference::default(),
             clock_offset_max: OFFSET_MAX,
-            raw_values: RawValues::default(),
             install_observer: None,
             snapshot_rate: None,
             directory,
@@ -194,7 +191,6 @@ impl Cluster {
             preference: self.preference.clone(),
             clock: Arc::clone(&node.clock),
             clock_offset_max: self.clock_offset_max,
-            raw_values: self.raw_values,
         };
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)

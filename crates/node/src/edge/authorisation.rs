@@ -3,7 +3,7 @@
 //! A request whose path has no row is refused.
 
 use banyan_service::operation::ROWS;
-use banyan_service::operation::access::{CALLS, DESCRIBE, SUBMIT, row};
+use banyan_service::operation::access::{CALLS, DESCRIBE, row};
 pub use banyan_service::operation::{Access, Effect, Row};
 use banyan_service::pipeline::admission::HEALTH_CHECK;
 
@@ -40,34 +40,6 @@ const TRANSPORT: &[Row] = &[
         "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
         "ReflectionAlpha",
         DESCRIBE,
-        Effect::Reads,
-    ),
-];
-
-/// What nodes of the bench serve besides, and no registry (ADR 0027). The service itself admits the centre only.
-pub const RAW_VALUES: &[Row] = &[
-    row(
-        "/banyan.internal.v1.RawValues/Put",
-        "PutRawValue",
-        SUBMIT,
-        Effect::Writes,
-    ),
-    row(
-        "/banyan.internal.v1.RawValues/PutStream",
-        "PutRawValueStream",
-        SUBMIT,
-        Effect::Reads,
-    ),
-    row(
-        "/banyan.internal.v1.RawValues/PutBatch",
-        "PutRawValues",
-        SUBMIT,
-        Effect::Writes,
-    ),
-    row(
-        "/banyan.internal.v1.RawValues/Get",
-        "GetRawValue",
-        SUBMIT,
         Effect::Reads,
     ),
 ];
@@ -137,21 +109,9 @@ mod tests {
     }
 
     #[test]
-    fn every_method_of_raw_values_has_a_row_and_every_row_a_method() {
-        let served: BTreeSet<String> = methods(banyan_wire::FILE_DESCRIPTOR_SET)
-            .into_iter()
-            .filter(|path| path.starts_with("/banyan.internal.v1.RawValues/"))
-            .collect();
-        let rows = RAW_VALUES.iter().map(|row| row.path.to_owned());
-        assert_eq!(rows.collect::<BTreeSet<String>>(), served);
-        assert!(RAW_VALUES.iter().all(|row| row.access == SUBMIT));
-    }
-
-    #[test]
     fn a_path_without_a_row_is_not_found() {
         assert_eq!(find(GRPC, "/banyan.v1.Registry/Erase"), None);
         assert_eq!(find(GRPC, "/banyan.internal.v1.Peer/Append"), None);
-        assert_eq!(find(GRPC, "/banyan.internal.v1.RawValues/Put"), None);
         assert_eq!(find(HTTP, "/metrics/"), None);
     }
 

@@ -185,7 +185,7 @@ fn admit(
     request: &mut Request<Body>,
 ) -> Result<(&'static Row, Caller, Admitted), ErrorDetail> {
     let path = request.uri().path();
-    let row = authorisation::find(GRPC, path).or_else(|| authorisation::find(gate.further, path));
+    let row = authorisation::find(GRPC, path);
     let refuse = |detail| gate.refuse(row.map_or("unknown", |row| row.name), detail);
     let credential = credential.map_err(refuse)?;
     let caller = credential.caller().map_err(refuse)?;

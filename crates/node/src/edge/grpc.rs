@@ -3,14 +3,12 @@
 mod calls;
 mod connections;
 mod pacing;
-mod raw_values;
 mod router;
 mod services;
 
 use std::sync::Arc;
 
 pub use banyan_service::MESSAGE_BYTES_MAX;
-use banyan_wire::internal_v1::raw_values_server::RawValuesServer;
 use banyan_wire::v1::access_log_server::AccessLogServer;
 use banyan_wire::v1::attachments_server::AttachmentsServer;
 use banyan_wire::v1::cards_server::CardsServer;
@@ -39,7 +37,6 @@ use tower::util::MapResponseLayer;
 use super::acceptor::Connection;
 use super::callers::Tokens;
 use super::gate::{Gate, Gated};
-pub use raw_values::RawValuesService;
 pub use services::{AdminService, RegistryService};
 
 /// What the edge serves.
@@ -48,8 +45,6 @@ pub struct GrpcParts<H: Health> {
     pub registry: RegistryService,
     /// The cluster.
     pub admin: AdminService,
-    /// Raw values, at nodes of the bench only.
-    pub raw_values: Option<RawValuesService>,
     /// Health, as gRPC clients and load balancers ask for it.
     pub health: HealthServer<H>,
     /// What stands before all of them.
@@ -126,11 +121,6 @@ pub(crate) async fn serve_with<H: Health>(
     let admin = ClusterAdminServer::new(parts.admin)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
-    let raw_values = parts.raw_values.map(|service| {
-        RawValuesServer::new(service)
-            .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
-    });
     let public = public_descriptors()?;
     let reflection = tonic_reflection::server::Builder::configure()
         .register_file_descriptor_set(public.clone())
@@ -138,9 +128,7 @@ pub(crate) async fn serve_with<H: Health>(
     let reflection_alpha = tonic_reflection::server::Builder::configure()
         .register_file_descriptor_set(public)
         .build_v1alpha()?;
-    let generated = raw_values
-        .map_or_else(Routes::default, Routes::new)
-        .add_service(registry)
+    let generated = Routes::new(registry)
         .add_service(cards)
         .add_service(access_log)
         .add_service(feed)

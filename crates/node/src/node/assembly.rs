@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use banyan_consensus::network::{Links, Reloadable};
-use banyan_consensus::{Consensus, Preference, RawValues, StartOptions};
+use banyan_consensus::{Consensus, Preference, StartOptions};
 use banyan_consensus::{loading, production};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_service::clock::SharedClock;
@@ -31,9 +31,8 @@ use super::{examining, monitor, readings, sign_in, time, watch as watching};
 use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
-use crate::edge::authorisation::RAW_VALUES;
 use crate::edge::forwarded::Forwarded;
-use crate::edge::grpc::{self, AdminService, GrpcParts, RawValuesService, RegistryService};
+use crate::edge::grpc::{self, AdminService, GrpcParts, RegistryService};
 use crate::edge::http::{self, HttpParts};
 use crate::readiness::Readiness;
 
@@ -82,30 +81,8 @@ impl Node {
         unknown_keys: Vec<String>,
         first_start: FirstStart,
     ) -> Result<Self, StartError> {
-        let raw_values = RawValues::Refused;
-        Self::start_with(config, listeners, unknown_keys, first_start, raw_values)
-    }
-
-    /// The same for a cluster of the bench, which carries raw values and serves them. No configuration leads here.
-    ///
-    /// # Errors
-    /// As [`Node::start`].
-    pub fn start_with(
-        config: NodeConfig,
-        listeners: Listeners,
-        unknown_keys: Vec<String>,
-        first_start: FirstStart,
-        raw_values: RawValues,
-    ) -> Result<Self, StartError> {
         let faults = &mut FaultCell::default();
-        Self::start_observed(
-            config,
-            listeners,
-            unknown_keys,
-            first_start,
-            raw_values,
-            faults,
-        )
+        Self::start_observed(config, listeners, unknown_keys, first_start, faults)
     }
 
     /// Also sets `faults` to the cell of the stores, which explains a start that fails later.
@@ -114,7 +91,6 @@ impl Node {
         listeners: Listeners,
         unknown_keys: Vec<String>,
         first_start: FirstStart,
-        raw_values: RawValues,
         faults: &mut FaultCell,
     ) -> Result<Self, StartError> {
         let node_clock = Arc::new(time::NodeClock::default());
@@ -166,7 +142,6 @@ impl Node {
             },
             clock: Arc::new(banyan_consensus::SystemClock),
             clock_offset_max: banyan_consensus::OFFSET_MAX,
-            raw_values,
         }))?;
         node_clock.start(&consensus, &stores);
         if stores.log.read_vote().is_some() {
@@ -193,13 +168,9 @@ impl Node {
             config,
             certificates,
         };
-        let parts = Edges {
-            clock,
-            metrics,
-            raw_values,
-        };
+        let parts = Edges { clock, metrics };
         let services = Arc::new(started.service_parts(&parts));
-        let mut service = Service::new(Arc::clone(&services), images);
+        let mut service = Service::new(services, images);
         let period = started.config.checks.objects_period;
         banyan_service::internal::set_check_period(&mut service, period);
         if let Some((client, settings)) = matcher.zip(started.config.abis.as_ref()) {
@@ -239,11 +210,7 @@ impl Node {
         started.serve_peers(listeners.peer, forwarded)?;
         started.serve_edges(
             &parts,
-            Services {
-                service,
-                services,
-                gate,
-            },
+            Services { service, gate },
             listeners.client,
             listeners.http,
             listeners.health,
@@ -382,11 +349,7 @@ impl Node {
     fn serve_edges(
         &self,
         parts: &Edges,
-        Services {
-            service,
-            services,
-            gate,
-        }: Services,
+        Services { service, gate }: Services,
         client: std::net::TcpListener,
         http: std::net::TcpListener,
         health: std::net::TcpListener,
@@ -398,8 +361,6 @@ impl Node {
         let tokens = Some(Arc::clone(&adapters.tokens));
         let grpc_parts = GrpcParts {
             registry: RegistryService::new(service.clone()),
-            raw_values: (parts.raw_values == RawValues::Carried)
-                .then(|| RawValuesService::new(Arc::clone(&services))),
             admin: AdminService::new(service.clone()),
             health: health_service,
             gate,
@@ -481,10 +442,6 @@ impl Node {
             deadline_max: limits.request_deadline_max(),
             metrics: Arc::clone(&parts.metrics),
             clock: Arc::clone(&parts.clock),
-            further: match parts.raw_values {
-                RawValues::Refused => &[],
-                RawValues::Carried => RAW_VALUES,
-            },
             stop: self.edge_stop.clone(),
         })
     }
@@ -576,7 +533,6 @@ async fn follow_move(config: &NodeConfig, consensus: &NodeConsensus) {
 /// What serves calls, whether a client brings them or another node.
 struct Services {
     service: Service,
-    services: Arc<ServiceParts>,
     gate: Arc<Gate>,
 }
 
@@ -584,5 +540,4 @@ struct Services {
 struct Edges {
     clock: SharedClock,
     metrics: Arc<Metrics>,
-    raw_values: RawValues,
 }

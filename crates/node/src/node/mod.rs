@@ -20,7 +20,6 @@ mod time;
 mod watch;
 
 pub use assembly::{Node, NodeConsensus};
-pub use banyan_consensus::RawValues;
 pub use banyan_service::cluster::plan::planned_members;
 pub use error::{Ended, StartError};
 pub use examining::{ExamineError, examine};

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use banyan_drill::cluster::free_port;
 use banyan_node::certificates::Certificates;
 use banyan_node::config::NodeConfig;
-use banyan_node::node::{Listeners, Node, RawValues};
+use banyan_node::node::{Listeners, Node};
 use banyan_storage::FirstStart;
 use banyan_wire::errors;
 use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
@@ -65,7 +65,6 @@ pub(crate) struct TestCluster {
     pub(crate) http_ports: Vec<u16>,
     pub(crate) health_ports: Vec<u16>,
     pub(crate) configs: Vec<PathBuf>,
-    raw_values: RawValues,
     // Last, so that it goes after the nodes that use it.
     pub(crate) folder: TempDir,
 }
@@ -125,11 +124,6 @@ impl TestCluster {
         Self::start_unformed(count, "").formed()
     }
 
-    /// The same as the bench starts it.
-    pub(crate) fn start_with_raw_values(count: usize) -> Self {
-        Self::start_nodes(count, "", RawValues::Carried).formed()
-    }
-
     pub(crate) fn formed(self) -> Self {
         let cluster = self;
         cluster.run(async {
@@ -149,10 +143,6 @@ impl TestCluster {
     /// Starts the nodes only. `extra` is added to each node's configuration, with the node's name
     /// in place of `{node}`.
     pub(crate) fn start_unformed(count: usize, extra: &str) -> Self {
-        Self::start_nodes(count, extra, RawValues::Refused)
-    }
-
-    fn start_nodes(count: usize, extra: &str, raw_values: RawValues) -> Self {
         let folder = tempfile::Builder::new()
             .prefix("banyan-node-it-")
             .tempdir()
@@ -180,7 +170,6 @@ impl TestCluster {
             http_ports: ports.iter().map(|ports| port(&ports.http)).collect(),
             health_ports: ports.iter().map(|ports| port(&ports.health)).collect(),
             configs: Vec::new(),
-            raw_values,
             folder,
         };
         for (index, ports) in ports.into_iter().enumerate() {
@@ -208,12 +197,11 @@ impl TestCluster {
                 health: ports.health,
             };
             let loaded = NodeConfig::load(&config).unwrap();
-            let node = Node::start_with(
+            let node = Node::start(
                 loaded.config,
                 listeners,
                 loaded.unknown_keys,
                 FirstStart::Permitted,
-                raw_values,
             )
             .unwrap();
             cluster.nodes.push(Some(node));
@@ -234,12 +222,11 @@ impl TestCluster {
     pub(crate) fn try_restart(&mut self, index: usize) -> Result<(), Box<dyn std::error::Error>> {
         let loaded = NodeConfig::load(&self.configs[index])?;
         let listeners = Listeners::bind(&loaded.config).unwrap();
-        let node = Node::start_with(
+        let node = Node::start(
             loaded.config,
             listeners,
             loaded.unknown_keys,
             FirstStart::Refused,
-            self.raw_values,
         )?;
         self.nodes[index] = Some(node);
         Ok(())

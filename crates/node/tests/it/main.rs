@@ -46,7 +46,6 @@ mod overview;
 mod people;
 mod privacy;
 mod process;
-mod raw_values;
 mod reads;
 mod record_pages;
 mod relays;

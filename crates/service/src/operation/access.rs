@@ -118,7 +118,6 @@ impl Row {
             (
                 "Calls"
                 | "SubmitBatch"
-                | "PutRawValues"
                 | "VerifyCardHolder"
                 | "VerifyBiometrics"
                 | "ApproveIdentification"

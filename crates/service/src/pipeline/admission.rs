@@ -61,8 +61,6 @@ pub struct Gate {
     pub metrics: Arc<Metrics>,
     /// For the validity of certificates and for durations.
     pub clock: SharedClock,
-    /// Methods that this node serves besides those of the operation table; a registry has none.
-    pub further: &'static [Row],
     /// Ends the streams of calls when the node stops: they take no more calls and answer those that they have.
     pub stop: CancellationToken,
 }

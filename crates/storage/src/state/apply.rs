@@ -49,8 +49,6 @@ pub enum EntryKind {
         /// encoded, to the same bytes.
         records: Vec<Option<EncodedData>>,
     },
-    /// Raw values, stored in order. Consensus lets none through in a registry.
-    Values(Vec<RawValue>),
     /// Ends its write batch: the state right after it is hashed.
     DigestMark,
     /// Migrates records towards a higher feature level.
@@ -61,15 +59,6 @@ pub enum EntryKind {
     Anchors(banyan_wire::record::access::AccessAnchors),
     /// Changes subscriptions or topics, or records delivery progress.
     Feed(banyan_wire::record::feed::FeedUpdate),
-}
-
-/// Bytes under a key, which no rule has judged.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RawValue {
-    /// The caller's key.
-    pub key: Bytes,
-    /// Replaces what stood under the key.
-    pub value: Bytes,
 }
 
 /// What became of an entry.
@@ -139,7 +128,6 @@ pub(super) fn count(entries: &[StateEntry]) -> usize {
         .iter()
         .map(|entry| match &entry.kind {
             EntryKind::Commands { envelopes, .. } => envelopes.len(),
-            EntryKind::Values(values) => values.len(),
             EntryKind::Upgrade(step) => step.records as usize,
             _ => 1,
         })

@@ -36,7 +36,7 @@ pub(super) const COUNTS: [u8; 7] = [
     statistics::EVENTS,
 ];
 /// Tags of large indexes in which apply looks up no single keys.
-const UNCACHED: [u8; 9] = [
+const UNCACHED: [u8; 8] = [
     schema::tags::REGISTRAR_ENTRY,
     schema::tags::WORK,
     schema::tags::AUDIT_BY_OFFICER,
@@ -44,7 +44,6 @@ const UNCACHED: [u8; 9] = [
     schema::NAME,
     schema::DOMICILE,
     schema::TASK,
-    schema::RAW_VALUE,
     search::SEARCH,
 ];
 /// The length of a term with its tag.

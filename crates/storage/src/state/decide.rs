@@ -106,7 +106,6 @@ pub fn decide<S: Records>(
 fn expected_bytes(entries: &[StateEntry]) -> usize {
     let bytes = |entry: &StateEntry| match &entry.kind {
         EntryKind::Commands { envelopes, .. } => 3_000 * envelopes.len(),
-        EntryKind::Values(values) => 1_000 * values.len(),
         _ => 0,
     };
     entries.iter().map(bytes).sum()
@@ -199,13 +198,6 @@ impl<S: Records> Group<'_, S> {
                 .view
                 .stage_anchors(anchors, &mut self.changes)
                 .map_err(cannot_read)?,
-            EntryKind::Values(values) => {
-                for value in values {
-                    let key = schema::raw_value_key(&value.key);
-                    self.changes.put(Family::Indexes, &key, &value.value);
-                }
-                self.commands += values.len();
-            }
         }
         self.applied = Some(Applied { position, time });
         Ok(EntryResult { position, outcomes })

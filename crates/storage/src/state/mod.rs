@@ -48,7 +48,7 @@ mod view;
 mod work;
 
 pub(crate) use self::core::int_property;
-pub use apply::{EntryKind, EntryResult, RawValue, StateEntry};
+pub use apply::{EntryKind, EntryResult, StateEntry};
 pub use batch::Changes;
 pub(crate) use bulk::tier;
 pub use checkpoint::{Checkpoint, CheckpointFile, CheckpointManifest, ManifestError};

@@ -31,7 +31,6 @@
 //! | 0x2c | indexes | DUE | person 8, whose number is to be re-established | empty |
 //! | 0x2d | indexes | TASK | province 1, district 2, ward 3, as above; the last day of what ends: year 2, month 1, day 1 (zero: to be done now); kind 1; person 8 | empty |
 //! | 0x2e | indexes | OFFICER | the name under which a person acts in the registry | person 8 |
-//! | 0x2f | indexes | RAW_VALUE | the caller's key | the caller's value; in clusters of the bench only |
 //! | 0x40 to 0x48 | indexes | the card system | see [`cards`] | |
 //! | 0x4e | indexes | ranges of numbers reserved by a restore | see `reservations.rs` | |
 //! | 0x4f | indexes | RESERVED_PIN, set by a restore or by ReservePin | as for PIN | empty |
@@ -69,7 +68,7 @@ pub use places::{
 };
 pub use tags::{
     AUDIT, CMND, DOMICILE, DUE, EVENT, FORM, FULL_PAGES, HOUSEHOLD, KEY, META, NAME, OFFICER, PAGE,
-    PIN, RAW_VALUE, REFORM, RESIDENTS, STAY, TASK, VERSION,
+    PIN, REFORM, RESIDENTS, STAY, TASK, VERSION,
 };
 
 /// The column families, in the order of their tags.
@@ -441,15 +440,6 @@ pub fn parse_outcome_key(key: &[u8]) -> Option<(IdempotencyKey, Principal)> {
     let idempotency_key = IdempotencyKey::parse(idempotency_key).ok()?;
     let principal = Principal::new(std::str::from_utf8(principal).ok()?).ok()?;
     (tag == KEY).then_some((idempotency_key, principal))
-}
-
-/// Key of a raw value.
-#[must_use]
-pub fn raw_value_key(key: &[u8]) -> Vec<u8> {
-    let mut tagged = Vec::with_capacity(1 + key.len());
-    tagged.push(RAW_VALUE);
-    tagged.extend_from_slice(key);
-    tagged
 }
 
 fn tagged_u64(tag: u8, number: u64) -> [u8; 9] {

@@ -256,17 +256,6 @@ impl<S: Records> StateView<S> {
         )
     }
 
-    /// The raw value under a key; only clusters of the bench hold any (ADR 0027).
-    ///
-    /// # Errors
-    /// [`ViewFault`].
-    pub fn raw_value(&self, key: &[u8]) -> Result<Option<Bytes>, ViewFault> {
-        let key = schema::raw_value_key(key);
-        self.records.get(Family::Indexes, &key, |plain| {
-            Ok(Bytes::copy_from_slice(plain))
-        })
-    }
-
     /// Number of persons, without test persons.
     ///
     /// # Errors

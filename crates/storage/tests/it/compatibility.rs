@@ -21,7 +21,7 @@ use crate::install::{install, transfer};
 use crate::memory::Memory;
 use crate::upgrade_law;
 
-/// Leaves out `FULL_PAGES`, which takes 576 persons, and `RAW_VALUE`, which only benchmarks write.
+/// Leaves out `FULL_PAGES`, which takes 576 persons.
 #[test]
 fn fixtures_hold_every_record_type() {
     for release in RELEASES {

@@ -24,7 +24,6 @@ mod log;
 mod memory;
 mod outbox;
 mod pages;
-mod raw_values;
 mod receipts;
 mod replay;
 mod reservations;

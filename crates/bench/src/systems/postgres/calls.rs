@@ -3,7 +3,6 @@
 use super::{PRINCIPAL, Session};
 use crate::load::{Failure, Target};
 use crate::persons::Registration;
-use crate::systems::raw::RawSource;
 use crate::systems::{Pins, Source};
 
 /// Registrations through the stored function.
@@ -46,29 +45,6 @@ impl Target for Registrations {
             .await
             .map_err(|error| told(&error))?;
         Ok(1)
-    }
-}
-
-/// Raw values by key, on a connection each.
-pub(crate) struct Puts {
-    pub(super) sessions: Vec<Session>,
-    pub(super) source: RawSource,
-}
-
-impl Target for Puts {
-    type Request = (String, Vec<u8>);
-
-    fn request(&self, _slot: usize) -> (String, Vec<u8>) {
-        self.source.next()
-    }
-
-    async fn call(&self, slot: usize, (key, value): (String, Vec<u8>)) -> Result<u64, Failure> {
-        let session = &self.sessions[slot % self.sessions.len()];
-        session
-            .client
-            .execute(&session.statement, &[&key, &value])
-            .await
-            .map_err(|error| told(&error).into())
     }
 }
 

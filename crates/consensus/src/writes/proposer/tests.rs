@@ -4,6 +4,7 @@ use banyan_domain::Timestamp;
 use bytes::Bytes;
 
 use super::*;
+use crate::log::payload::EncodedBatch;
 
 const NOW: Timestamp = Timestamp(7);
 
@@ -40,35 +41,9 @@ fn counts(batch: &Batch) -> Vec<usize> {
 
 fn commands(count: usize, bytes: usize) -> Ask {
     Ask::Batch(EncodedBatch {
-        kind: BatchKind::Commands,
         bytes: Bytes::from(vec![0; bytes]),
         count,
     })
-}
-
-fn values(count: usize) -> Ask {
-    Ask::Batch(EncodedBatch {
-        kind: BatchKind::Values,
-        bytes: Bytes::from(vec![0; count]),
-        count,
-    })
-}
-
-#[test]
-fn values_share_entries_with_values_and_not_with_commands() {
-    let (single, _bulk, mut jobs) = queues();
-    let mut answers = Vec::new();
-    for ask in [values(1), values(2), commands(3, 10), commands(4, 10)] {
-        let (job, _, answered) = job(ask);
-        answers.push(answered);
-        single.try_send(job).ok().unwrap();
-    }
-    for (kind, expected) in [("values", [1, 2]), ("commands", [3, 4])] {
-        let first = jobs.waiting(false).unwrap();
-        let batch = gather(first, &mut jobs, NOW).unwrap();
-        assert_eq!(payload::kind(batch.payload.bytes()), kind);
-        assert_eq!(counts(&batch), expected);
-    }
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use banyan_service::operation::{Operation, Row};
+use banyan_service::operation::Operation;
 use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
 use banyan_service::pipeline::limiter::Permit;
 use banyan_service::{CallContext, Service};
@@ -39,48 +39,13 @@ const GET_PERSON: u32 = 12;
 /// Room for the id, and for the answer's tag and length.
 const FRAME_BYTES: usize = 16;
 
-/// What is read of a call before it passes the gate.
-pub struct Head {
-    /// Its number, which its answer gets.
-    pub id: u64,
-    /// The row of its method; none if this node has no such method.
-    pub row: Option<&'static Row>,
-    /// The caller's time in milliseconds; 0: as the node allows.
-    pub timeout_ms: u32,
-}
-
-/// Serves the calls of streams.
-pub trait ServeCall: Send + Sync + 'static {
-    /// One call, with its number.
-    type Call: Send + 'static;
-    /// What it comes to where it is not refused.
-    type Served: Send + 'static;
-    /// Its answer, with the same number.
-    type Answer: Send + Unpin + 'static;
-
-    /// What the gate goes by.
-    fn head(call: &Self::Call) -> Head;
-
-    /// Serves one call that has passed the gate.
-    ///
-    /// # Errors
-    /// The refusal.
-    fn serve_call(
-        self: Arc<Self>,
-        context: CallContext,
-        call: Self::Call,
-    ) -> impl Future<Output = Result<Self::Served, ErrorDetail>> + Send + 'static;
-
-    /// The answer to the call of this number.
-    fn answer(id: u64, served: Result<Self::Served, ErrorDetail>) -> Self::Answer;
-}
-
-/// The answers to the calls of one stream.
-pub struct Calls<S: ServeCall> {
-    parts: Arc<S>,
+/// The answers to the calls of one stream. Each is encoded at once, because a decoded one takes
+/// 2.7 kB that each hand-over would copy.
+pub(super) struct Calls {
+    service: Arc<Service>,
     gate: Arc<Gate>,
     credential: Credential,
-    incoming: Streaming<S::Call>,
+    incoming: Streaming<Call>,
     /// Calls are still taken: the client has not closed its side, nothing failed, and the node is not stopping.
     open: bool,
     /// Why the calls ended, if not by the client's wish.
@@ -88,20 +53,20 @@ pub struct Calls<S: ServeCall> {
     stop: Pin<Box<WaitForCancellationFutureOwned>>,
     turns: PollSemaphore,
     /// Each on a task of its own, so that it ends at its deadline whether or not the client reads.
-    running: JoinSet<(ResponsePermits, S::Answer)>,
+    running: JoinSet<(ResponsePermits, Vec<u8>)>,
     /// Answers to calls that the gate did not let in: they need no task.
-    refused: VecDeque<(ResponsePermits, S::Answer)>,
+    refused: VecDeque<(ResponsePermits, Vec<u8>)>,
     /// Of the answers that are on their way.
     unsent: Unsent<ResponsePermits>,
     /// Of the stream itself.
     _place: Permit,
 }
 
-impl<S: ServeCall> Calls<S> {
+impl Calls {
     /// Over a request that has passed the gate.
     pub(super) fn of(
-        parts: Arc<S>,
-        request: Request<Streaming<S::Call>>,
+        service: Arc<Service>,
+        request: Request<Streaming<Call>>,
     ) -> Result<Response<Self>, Status> {
         let extensions = request.extensions();
         let (Some(gate), Some(Caller(caller)), Some(credential)) = (
@@ -123,7 +88,7 @@ impl<S: ServeCall> Calls<S> {
         })?;
         let unsent = Unsent::default();
         let mut response = Response::new(Self {
-            parts,
+            service,
             stop: Box::pin(gate.stop.clone().cancelled_owned()),
             gate,
             credential,
@@ -161,14 +126,10 @@ impl<S: ServeCall> Calls<S> {
         }
     }
 
-    fn begin(&mut self, call: S::Call, turn: OwnedSemaphorePermit) {
-        let Head {
-            id,
-            row,
-            timeout_ms,
-        } = S::head(&call);
+    fn begin(&mut self, call: Call, turn: OwnedSemaphorePermit) {
+        let (id, timeout_ms) = (call.id, call.timeout_ms);
         let asked = (timeout_ms > 0).then(|| Duration::from_millis(timeout_ms.into()));
-        let admitted = match row {
+        let admitted = match call.method.as_ref().map(Operation::row) {
             Some(row) => match self.credential.caller() {
                 Ok(caller) => self.gate.admit(row, caller, asked, Arrival::Direct),
                 Err(detail) => Err(self.gate.refuse(row.name, detail)),
@@ -178,64 +139,49 @@ impl<S: ServeCall> Calls<S> {
         let turn = Some(turn);
         match admitted {
             Ok(admitted) => {
-                let parts = Arc::clone(&self.parts);
-                let run = admitted.run(move |context| parts.serve_call(context, call));
+                let service = Arc::clone(&self.service);
+                let run = admitted.run(move |context| serve(service, context, call));
                 // Boxed, because spawning would copy its kilobytes several times.
                 self.running
                     .spawn(Box::pin(run).map(move |(served, permits)| {
-                        (ResponsePermits { turn, ..permits }, S::answer(id, served))
+                        (ResponsePermits { turn, ..permits }, numbered(id, served))
                     }));
             }
             Err(detail) => {
                 let permits = ResponsePermits { place: None, turn };
-                self.refused
-                    .push_back((permits, S::answer(id, Err(detail))));
+                self.refused.push_back((permits, numbered(id, Err(detail))));
             }
         }
     }
 }
 
-/// The methods of the registry. Answers are encoded at once, because a decoded one takes 2.7 kB
-/// that each hand-over would copy.
-impl ServeCall for Service {
-    type Call = Call;
-    /// The `answer` field of a `CallAnswer`.
-    type Served = Vec<u8>;
-    type Answer = Vec<u8>;
-
-    fn head(call: &Call) -> Head {
-        Head {
-            id: call.id,
-            row: call.method.as_ref().map(Operation::row),
-            timeout_ms: call.timeout_ms,
-        }
+/// Serves a call that has passed the gate, and returns the `answer` field of its `CallAnswer`.
+///
+/// Not an `async fn`, whose future would have room for several copies of the largest request.
+fn serve(
+    service: Arc<Service>,
+    context: CallContext,
+    call: Call,
+) -> impl Future<Output = Result<Vec<u8>, ErrorDetail>> + Send + 'static {
+    match call.method {
+        Some(Method::GetPerson(request)) => Either::Left(async move {
+            let response = service.get_person_encoded(context, request).await?;
+            let mut answer = Vec::with_capacity(response.len() + FRAME_BYTES);
+            encoding::bytes::encode(GET_PERSON, &response, &mut answer);
+            Ok(answer)
+        }),
+        method => Either::Right(async move {
+            let method = method.ok_or_else(unknown_method)?;
+            Ok(encode(&method.execute(&service, context).await?))
+        }),
     }
+}
 
-    /// Not an `async fn`, whose future would have room for several copies of the largest request.
-    fn serve_call(
-        self: Arc<Self>,
-        context: CallContext,
-        call: Call,
-    ) -> impl Future<Output = Result<Vec<u8>, ErrorDetail>> + Send + 'static {
-        match call.method {
-            Some(Method::GetPerson(request)) => Either::Left(async move {
-                let response = self.get_person_encoded(context, request).await?;
-                let mut answer = Vec::with_capacity(response.len() + FRAME_BYTES);
-                encoding::bytes::encode(GET_PERSON, &response, &mut answer);
-                Ok(answer)
-            }),
-            method => Either::Right(async move {
-                let method = method.ok_or_else(unknown_method)?;
-                Ok(encode(&method.execute(&self, context).await?))
-            }),
-        }
-    }
-
-    fn answer(id: u64, served: Result<Vec<u8>, ErrorDetail>) -> Vec<u8> {
-        let mut answer = served.unwrap_or_else(|detail| encode(&Answer::Error(detail)));
-        encoding::uint64::encode(ID, &id, &mut answer);
-        answer
-    }
+/// The encoded `CallAnswer` for the call of this number.
+fn numbered(id: u64, served: Result<Vec<u8>, ErrorDetail>) -> Vec<u8> {
+    let mut answer = served.unwrap_or_else(|detail| encode(&Answer::Error(detail)));
+    encoding::uint64::encode(ID, &id, &mut answer);
+    answer
 }
 
 fn encode(answer: &Answer) -> Vec<u8> {
@@ -244,8 +190,8 @@ fn encode(answer: &Answer) -> Vec<u8> {
     encoded
 }
 
-impl<S: ServeCall> Stream for Calls<S> {
-    type Item = Result<S::Answer, Status>;
+impl Stream for Calls {
+    type Item = Result<Vec<u8>, Status>;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let this = self.get_mut();

@@ -100,7 +100,7 @@ impl UnaryService<v1::SubmitRequest> for Handler {
 
 impl StreamingService<v1::Call> for Handler {
     type Response = Vec<u8>;
-    type ResponseStream = Coalesced<Calls<Service>>;
+    type ResponseStream = Coalesced<Calls>;
     type Future = Ready<Result<Response<Self::ResponseStream>, Status>>;
 
     fn call(&mut self, request: Request<Streaming<v1::Call>>) -> Self::Future {

@@ -35,7 +35,7 @@ impl<S: Records + Sync> StateView<S> {
         counters: &Counters,
         run: &mut Run<'_>,
     ) -> Result<(), ViewFault> {
-        let tags: Vec<u8> = (schema::PIN..schema::RAW_VALUE)
+        let tags: Vec<u8> = (schema::PIN..=schema::OFFICER)
             .chain(search::TERM..=search::QUALITY)
             .chain([statistics::COHORT, statistics::EVENTS])
             .collect();

@@ -1,4 +1,4 @@
-//! The first byte of every key. Tags are never reused: 0x24 is retired.
+//! The first byte of every key. Tags are never reused: 0x24 and 0x2f are retired.
 
 /// Declares the tags, and fails to compile unless they ascend and are therefore unique.
 macro_rules! tags {
@@ -56,8 +56,6 @@ tags! {
     pub TASK = 0x2d;
     /// Tag of the name under which a person acts in the registry.
     pub OFFICER = 0x2e;
-    /// Tag of a raw value, which clusters of the bench alone hold.
-    pub RAW_VALUE = 0x2f;
     /// Tag of a card file.
     pub(crate) CARD = 0x40;
     /// Tag of an entry of a card file's history.
