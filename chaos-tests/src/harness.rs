@@ -15,7 +15,8 @@ use banyan_drill::load::history::History;
 use banyan_drill::load::population;
 use banyan_drill::load::workload::{self, Mix, Workload};
 use banyan_drill::observer::Observer;
-use banyan_drill::{checks::checker::Verdict, checks::digest::Comparison, import};
+use banyan_drill::{checks::checker::Verdict, checks::digest::Comparison};
+use banyan_import::pipeline as import;
 use rand::RngCore;
 use tokio::task::JoinHandle;
 

@@ -14,7 +14,6 @@
 
 pub mod clock;
 mod cluster;
-mod compat;
 mod consensus;
 mod leader;
 pub mod loading;
@@ -46,7 +45,6 @@ pub use cluster::pings::PingWire;
 pub use cluster::replicas::{Comparison, ReplicaDigest};
 pub use cluster::status::{MemberStatus, Role, Status};
 pub use cluster::time::ClusterClock;
-pub use compat::*;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};
 pub use leader::auto_transfer::{DiskStallProbe, Preference};
 pub use leader::bootstrap::BootstrapError;

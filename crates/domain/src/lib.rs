@@ -13,7 +13,6 @@ mod apply;
 pub mod attachments;
 pub mod cards;
 mod command;
-mod compat;
 pub mod directory;
 pub mod drafts;
 mod feed;
@@ -55,7 +54,6 @@ pub use command::{
     NewMember, NotifyStay, Numbering, RecordDeath, RecordUnidentifiedDeath, ReestablishPin,
     RegisterBirth, RegisterHousehold, RegisterPerson, RegisterStay,
 };
-pub use compat::*;
 pub use persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 pub use persons::fields::{
     FIELDS, FieldInfo, FieldKind, FieldValue, PersonField, Section, differing,

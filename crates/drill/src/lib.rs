@@ -4,7 +4,6 @@
 //! the [`checks`] and writes [`reports`]. [`demo`] uses the same parts. None of this runs in a node.
 
 pub mod checks;
-mod compat;
 pub mod demo;
 pub mod error;
 pub mod live;
@@ -15,4 +14,3 @@ pub mod rehearsal;
 pub mod reports;
 
 pub use banyan_operator::{backup, cluster};
-pub use compat::*;

@@ -5,7 +5,6 @@
 //! [`program`] adds signals and exit codes, and the binary `banyand` the command line.
 
 pub mod certificates;
-mod compat;
 pub mod config;
 pub mod edge;
 pub mod hardening;
@@ -16,8 +15,6 @@ pub mod open_files;
 pub mod program;
 pub mod readiness;
 mod webhooks;
-
-pub use compat::{clock, metrics, services};
 
 /// Version of this program, as it shows in metrics, in the cluster's status and in `banyand --version`.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -46,7 +46,6 @@
 mod access;
 mod ballast;
 pub mod codec;
-mod compat;
 mod damage;
 mod disk_faults;
 mod drafts;
@@ -77,7 +76,6 @@ mod taken_out;
 
 pub use access::{AccessHits, AccessStore, AccessTerm, ChainError, SEGMENT_RECORDS_MAX};
 pub use ballast::Ballast;
-pub use compat::*;
 pub use disk_faults::DiskFaultInjector;
 pub use encryption::{Encryption, EphemeralKey, KeyError, KeyUsage, MasterKey, check_master_key};
 pub use fault::{DatabaseError, Fault, FaultCell};

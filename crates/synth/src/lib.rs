@@ -1,10 +1,9 @@
 //! A deterministic synthetic population and its collected forms.
 //!
 //! For demonstrations, tests, drills and benchmarks. Nobody here is a real person: names are put together from lists,
-//! numbers from counters. [`Population`] writes forms, [`forms::Reader`] reads any forms, [`births`] makes births.
+//! numbers from counters. [`Population`] writes forms, and [`births`] makes births.
 
 pub mod births;
-mod compat;
 mod defects;
 pub mod duplicates;
 mod fill;
@@ -17,6 +16,5 @@ mod random;
 mod seats;
 mod typos;
 
-pub use compat::*;
 pub use defects::RowDefect;
 pub use population::{Population, PopulationSpec, Summary};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_drill::checks::alerts::Alerts;
-use banyan_drill::wait_for;
+use banyan_drill::cluster::wait_for;
 use serde_json::Value;
 
 use crate::desk;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use banyan_drill::wait_for;
+use banyan_drill::cluster::wait_for;
 
 use crate::desk;
 

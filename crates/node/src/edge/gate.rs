@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use banyan_service::pipeline::admission::{Admitted, Arrival, ResponsePermits};
+use banyan_service::pipeline::admission::{Admitted, Arrival, Gate, ResponsePermits};
 use banyan_service::pipeline::limiter::{Counted, Counter};
 use banyan_service::pipeline::panics::contained;
 use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
@@ -30,7 +30,6 @@ use super::callers::{Credential, Tokens};
 use super::exchange;
 use super::metered::{Metered, Moving};
 use super::refusals::Refusals;
-pub use crate::compat::gate::*;
 
 /// Who sent a request; put into its extensions by the gate.
 #[derive(Debug, Clone)]

@@ -9,6 +9,7 @@ mod services;
 use std::sync::Arc;
 
 pub use banyan_service::MESSAGE_BYTES_MAX;
+use banyan_service::pipeline::admission::Gate;
 use banyan_wire::v1::access_log_server::AccessLogServer;
 use banyan_wire::v1::attachments_server::AttachmentsServer;
 use banyan_wire::v1::cards_server::CardsServer;
@@ -36,7 +37,7 @@ use tower::util::MapResponseLayer;
 
 use super::acceptor::Connection;
 use super::callers::Tokens;
-use super::gate::{Gate, Gated};
+use super::gate::Gated;
 pub use services::{AdminService, RegistryService};
 
 /// What the edge serves.

@@ -10,8 +10,6 @@ pub mod gate;
 pub mod grpc;
 pub mod http;
 mod issuers;
+mod metered;
 mod refusals;
 pub mod tls;
-
-pub use crate::compat::places;
-mod metered;

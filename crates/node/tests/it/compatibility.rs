@@ -5,7 +5,7 @@ mod pin;
 
 use std::collections::BTreeSet;
 
-use banyan_drill::wait_for;
+use banyan_drill::cluster::wait_for;
 use tokio::net::TcpStream;
 
 use super::certificates::{CLUSTER, Leaf, Signer};

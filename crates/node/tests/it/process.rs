@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use banyan_drill::wait_for;
+use banyan_drill::cluster::wait_for;
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{
