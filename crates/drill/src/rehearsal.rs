@@ -2,7 +2,6 @@
 
 pub mod damage;
 mod fault_injection;
-pub mod lock;
 pub mod plan;
 pub mod recovery;
 pub mod restore;

@@ -23,6 +23,7 @@ mod error;
 pub(crate) mod files;
 mod in_place;
 mod links;
+pub mod lock;
 mod ports;
 mod process;
 mod recovering;

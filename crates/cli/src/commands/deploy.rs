@@ -1,27 +1,14 @@
 //! `banyan deploy`: makes Debian hosts match a topology file, over SSH.
 
-mod cluster;
-mod directory;
-mod hosts;
-pub(super) mod plan;
-mod rollout;
-mod settings;
-
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banyan_drill::rehearsal::lock::{Custody, CustodyError};
-use banyan_operator::cluster::Layout;
+use banyan_operator::deploy::{self, DeployError, Ending, TOPOLOGY};
 use clap::{Args, Subcommand};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use self::cluster::Cluster;
-use self::directory::{Directory, Record};
-pub(crate) use self::hosts::in_parallel;
-use self::plan::{Outcome, Plan, Survey};
-use self::rollout::Rollout;
-use self::settings::Settings;
 use super::pki::read_topology;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -76,109 +63,64 @@ pub(crate) struct Apply {
 }
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
-    match command {
-        Command::Plan(scope) => deploy(global, &scope, None).await,
+    let (scope, apply) = match command {
+        Command::Plan(scope) => (scope, None),
         Command::Apply(apply) => {
-            deploy(global, &apply.scope, Some(&apply).filter(|it| !it.dry_run)).await
+            let options = deploy::Apply {
+                ignore_outbox: apply.ignore_outbox,
+                override_majority: apply.override_majority,
+                wait: Duration::from_secs(apply.wait),
+            };
+            (apply.scope, (!apply.dry_run).then_some(options))
         }
-        Command::Targets(place) => targets(global, &place.dir),
-    }
-}
-
-/// The workstation's copy of the voters' backup key.
-pub(crate) fn backup_key(directory: &Path) -> Option<PathBuf> {
-    let settings = Settings::load(directory).ok()?;
-    let config = settings.config(settings.topology.first_voter()?);
-    Some(directory.join(config.text("backup.key_file")?))
-}
-
-async fn deploy(global: &Global, scope: &Scope, apply: Option<&Apply>) -> Result<Exit, Failure> {
-    let path = &scope.place.dir;
-    let settings = Settings::load(path)?;
-    let cluster = settings.topology.cluster();
-    if apply
-        .and_then(|it| it.override_majority.as_ref())
-        .is_some_and(|it| it != cluster)
-    {
-        let message = format!("--override requires the full cluster name: {cluster}");
-        return Err(Failure::usage(message));
-    }
-    let _lock = lock(path)?;
-    let (package, mut record) = (settings.package(path)?, Record::read(path)?);
+        Command::Targets(place) => return targets(global, &place.dir),
+    };
+    let directory = scope.place.dir;
+    let scope = deploy::Scope {
+        remove: scope.remove,
+        no_start: scope.no_start,
+    };
     let progress = |text: &str| {
         if !global.json {
             note(text);
         }
     };
-    progress(&format!(
-        "checking the hosts of {} nodes",
-        settings.topology.nodes().len()
-    ));
-    let hosts = hosts::inspect(&settings).await;
-
-    // Everything is first prepared and checked in a copy, so a refusal changes nothing.
-    let trial = Directory::copy_of(path, &settings)?;
-    let created = trial.prepare(&hosts)?;
-    let warnings = trial.check()?;
-    let cluster = Cluster::new(trial.operator()?, &settings.topology, &hosts);
-    let members = Box::pin(cluster.members()).await;
-    let directory = Directory::at(path, &settings);
-    let survey = Survey {
-        settings: &settings,
-        package: package.as_ref(),
-        record: record.as_ref(),
-        has_master_keys: directory.has_master_keys(),
-        hosts: &hosts,
-        members: &members,
-    };
-    let mut plan = Plan::new(&survey, &trial.files()?, scope)?;
-    plan.created = created;
-    plan.warnings.extend(warnings);
-    drop(trial);
-
-    if let Some(apply) = apply.filter(|_| plan.blocked.is_none()) {
-        let record = record.get_or_insert_default();
-        record.learn(&plan, &hosts, &settings.topology);
-        record.write(path)?;
-        directory.prepare(&hosts)?;
-        let cluster = Cluster::new(directory.operator()?, &settings.topology, &hosts);
-        let rollout = Rollout {
-            settings: &settings,
-            package: package.as_ref(),
-            files: directory.files()?,
-            cluster: &cluster,
-            before: &members,
-            record: std::mem::take(record).into(),
-            path,
-            wait: Duration::from_secs(apply.wait),
-            needs_majority: apply.override_majority.is_none(),
-            ignore_outbox: apply.ignore_outbox,
-            progress: &progress,
-        };
-        Box::pin(rollout.run(&mut plan)).await;
-        directory.refresh_contexts(&Box::pin(cluster.members()).await)?;
-    }
-    plan.dry_run = apply.is_none();
+    let plan = deploy::run(&directory, &scope, apply.as_ref(), &progress).await?;
     global.output().answer(&plan, || plan.words());
-    let has_failed = plan.nodes.iter().any(|it| it.outcome == Outcome::Failed);
-    Ok(match (&plan.blocked, plan.has_problems()) {
-        (Some(_), _) if has_failed => Exit::Fault,
-        (Some(_), _) => Exit::Unavailable,
-        (None, true) => Exit::Partial,
-        (None, false) => Exit::Done,
+    Ok(match plan.ending() {
+        Ending::Complete => Exit::Done,
+        Ending::Partial => Exit::Partial,
+        Ending::Blocked => Exit::Unavailable,
+        Ending::Failed => Exit::Fault,
     })
 }
 
-/// Drills take the same lock, so neither stops a voter while the other has one stopped.
-fn lock(directory: &Path) -> Result<Custody, Failure> {
-    let directory = directory.to_owned();
-    Custody::take(&Layout { directory }).map_err(|error| match error {
-        CustodyError::Taken => Failure::new(
-            Exit::Unavailable,
-            "a deployment or a drill is running in this directory",
-        ),
-        CustodyError::File { .. } => Failure::because(Exit::Fault, &error),
-    })
+impl From<DeployError> for Failure {
+    fn from(error: DeployError) -> Self {
+        let message = error.to_string();
+        match error {
+            DeployError::Unreadable { error, .. } if error.kind() == io::ErrorKind::NotFound => {
+                Self::new(Exit::NotFound, message)
+            }
+            DeployError::Invalid(_) | DeployError::Unreadable { .. } => Self::usage(message),
+            DeployError::SeveralPackages(_) => {
+                Self::usage(message).with_advice("Keep one, or set deploy.package.")
+            }
+            DeployError::NoPki { .. } => Self::usage(message)
+                .with_advice("Use the directory that set the cluster up, or its backup."),
+            DeployError::MissingFile { possible_user, .. } => Self {
+                advice: possible_user.map(|name| {
+                    format!(
+                        "{name} may use that key already, so no new one is made. Put your copy there."
+                    )
+                }),
+                ..Self::new(Exit::NotFound, message)
+            },
+            DeployError::Busy => Self::new(Exit::Unavailable, message),
+            DeployError::Failed(_) => Self::new(Exit::Fault, message),
+            DeployError::Pki(error) => error.into(),
+        }
+    }
 }
 
 /// A scrape target for Prometheus, printed with or without `--json`.
@@ -196,7 +138,7 @@ struct Labels<'a> {
 }
 
 fn targets(global: &Global, directory: &Path) -> Result<Exit, Failure> {
-    let topology = read_topology(&directory.join(settings::TOPOLOGY))?;
+    let topology = read_topology(&directory.join(TOPOLOGY))?;
     let targets = topology.nodes().iter().map(|node| {
         let role = topology.site(node.site()).map(|it| it.role().as_str());
         let labels = Labels {

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banyan_client::Client;
-use banyan_topology::{Node, Site, Topology};
+use banyan_operator::members::{self, ChangeError, differs, new_member};
+use banyan_topology::Node;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
@@ -18,9 +18,6 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
 use crate::session::{Session, Usual};
-
-/// Between two tries of a change that is not possible yet: a new node gets the log meanwhile.
-const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -241,42 +238,17 @@ async fn check_outbox(session: &Session, old: u64) -> Result<(), Failure> {
     }
 }
 
-/// Asks for a change until it is made, or cannot be. Asking again for what was made already is no error; but once a try may have been served, a
-/// later "no" speaks of the cluster as it is after it.
+/// Asks any node for a change until it is made, or cannot be.
 pub(super) async fn ask(
     session: &Session,
     request: v1::ChangeMembersRequest,
     until: Instant,
 ) -> Result<v1::ChangeMembersResponse, Failure> {
-    ask_at(&session.client, session.any_node()?, request, until).await
-}
-
-pub(super) async fn ask_at(
-    client: &Client,
-    node: &str,
-    request: v1::ChangeMembersRequest,
-    until: Instant,
-) -> Result<v1::ChangeMembersResponse, Failure> {
-    let mut in_doubt = false;
-    loop {
-        let asked = client.change_members(node, request.clone()).await;
-        match asked {
-            Ok(answer) => return Ok(answer.answer),
-            Err(error) => {
-                in_doubt |= error.outcome_is_unknown();
-                let not_yet =
-                    error.outcome_is_unknown() || error.code() == Some(Code::MembersNotChanged);
-                if !not_yet || Instant::now() + AGAIN_AFTER >= until {
-                    return Err(if in_doubt {
-                        Failure::change_unknown(&error.to_string())
-                    } else {
-                        error.into()
-                    });
-                }
-            }
-        }
-        tokio::time::sleep(AGAIN_AFTER).await;
-    }
+    let changed = members::change(&session.client, session.any_node()?, request, until);
+    changed.await.map_err(|error| match error {
+        ChangeError::InDoubt(error) => Failure::change_unknown(&error.to_string()),
+        ChangeError::NotMade(error) => error.into(),
+    })
 }
 
 fn new_node(topology: &Path, name: &str) -> Result<v1::NewMember, Failure> {
@@ -294,22 +266,6 @@ fn new_node(topology: &Path, name: &str) -> Result<v1::NewMember, Failure> {
     Ok(new_member(&topology, node))
 }
 
-pub(super) fn new_member(topology: &Topology, node: &Node) -> v1::NewMember {
-    let site = topology.site(node.site());
-    let of_site = |text: fn(&Site) -> &str| site.map(text).unwrap_or_default().to_owned();
-    v1::NewMember {
-        node_id: node.id().get(),
-        node: node.name().to_owned(),
-        site: node.site().to_owned(),
-        peer_endpoint: node.peer_endpoint(),
-        client_endpoint: node.client_endpoint(),
-        will_vote: node.is_voter(),
-        site_role: of_site(|it| it.role().as_str()),
-        province: of_site(|it| it.province().unwrap_or_default()),
-        site_title: of_site(Site::title),
-    }
-}
-
 /// The members that have other endpoints, or whose site has another role or province, in the topology.
 fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMember>, Failure> {
     let has_changed = |new: &v1::NewMember| {
@@ -323,13 +279,6 @@ fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMemb
         .iter()
         .map(|node| new_member(&topology, node));
     Ok(planned.filter(has_changed).collect())
-}
-
-/// Whether a member has other endpoints, or another site role or province, than it should.
-pub(super) fn differs(old: &v1::MemberStatus, new: &v1::NewMember, knows_sites: bool) -> bool {
-    old.peer_endpoint != new.peer_endpoint
-        || old.client_endpoint.trim_start_matches("https://") != new.client_endpoint
-        || knows_sites && (&old.site_role, &old.province) != (&new.site_role, &new.province)
 }
 
 fn add(node: &v1::NewMember) -> Planned {

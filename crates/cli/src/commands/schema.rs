@@ -111,7 +111,7 @@ const ROWS: &[Row] = rows! {
         import::workbooks::Template<'_>;
     "synth" => synth::Shape;
     "synth live" => banyan_drill::live::Report, synth::live::Plan;
-    "deploy plan|apply" => deploy::plan::Plan;
+    "deploy plan|apply" => banyan_operator::deploy::Plan;
     "deploy targets" => Vec<deploy::Target<'_>>;
     "cluster prepare" => cluster::Prepared;
     "cluster up" => cluster::Started;

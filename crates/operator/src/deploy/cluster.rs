@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banyan_client::Client;
-use banyan_operator::cluster::{access, wait_for};
 use banyan_topology::survival::majority;
 use banyan_topology::{Node, Topology};
 use banyan_wire::internal::forecast::effect;
@@ -15,6 +14,7 @@ use banyan_wire::v1::{
 use futures::future::{join_all, select_ok};
 
 use super::hosts::Hosts;
+use crate::cluster::{access, wait_for};
 
 /// For an election, or for the probes to see that a restarted voter is back.
 pub(super) const SETTLE: Duration = Duration::from_secs(30);

@@ -8,18 +8,18 @@ use std::process::Command;
 
 use banyan_client::Client;
 use banyan_io::durable;
-use banyan_operator::cluster::{access, find_banyand};
-use banyan_operator::internal::{DEPLOY_RECORD, new_key};
 use banyan_pki::{self as pki, VALID_DAYS, identities};
 use banyan_topology::{Node, Topology};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Members;
+use super::error::{DeployError, unreadable, unwritable};
 use super::hosts::Hosts;
 use super::plan::Plan;
-use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, digest, is_province, unreadable};
-use crate::exit::Exit;
-use crate::failure::Failure;
+use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, digest, is_province};
+use crate::cluster::files::new_key;
+use crate::cluster::{access, find_banyand};
+use crate::host::DEPLOY_RECORD;
 
 /// The keys that several nodes share, and without which stored data cannot be read.
 pub(super) const SHARED_KEYS: [&str; 3] = [BACKUP_KEY, IMAGE_KEY, "webhooks.key_file"];
@@ -38,15 +38,15 @@ pub(super) struct Record {
 }
 
 impl Record {
-    pub(super) fn read(directory: &Path) -> Result<Option<Self>, Failure> {
+    pub(super) fn read(directory: &Path) -> Result<Option<Self>, DeployError> {
         let path = directory.join(DEPLOY_RECORD);
         match fs::read(&path).and_then(|it| Ok(serde_json::from_slice(&it)?)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            read => read.map(Some).map_err(|error| unreadable(&path, &error)),
+            read => read.map(Some).map_err(|error| unreadable(&path, error)),
         }
     }
 
-    pub(super) fn write(&self, directory: &Path) -> Result<(), Failure> {
+    pub(super) fn write(&self, directory: &Path) -> Result<(), DeployError> {
         let path = directory.join(DEPLOY_RECORD);
         let json = serde_json::to_vec_pretty(self).map_err(io::Error::other);
         json.and_then(|it| durable::replace(&path, &it))
@@ -120,7 +120,7 @@ impl<'a> Directory<'a> {
     }
 
     /// A copy of the certificates and of the files that settings name. Needs the directory's lock.
-    pub(super) fn copy_of(path: &Path, settings: &'a Settings) -> Result<Self, Failure> {
+    pub(super) fn copy_of(path: &Path, settings: &'a Settings) -> Result<Self, DeployError> {
         let copy = Self {
             path: path.join(TRIAL),
             settings,
@@ -137,15 +137,14 @@ impl<'a> Directory<'a> {
         for file in BTreeSet::from_iter(named.chain(["pki"])) {
             let from = path.join(file);
             if from.exists() {
-                copy_all(&from, &copy.path.join(file))
-                    .map_err(|error| unreadable(&from, &error))?;
+                copy_all(&from, &copy.path.join(file)).map_err(|error| unreadable(&from, error))?;
             }
         }
         Ok(copy)
     }
 
     /// Creates the certificates and keys that are missing, and returns a line for each.
-    pub(super) fn prepare(&self, hosts: &Hosts) -> Result<Vec<String>, Failure> {
+    pub(super) fn prepare(&self, hosts: &Hosts) -> Result<Vec<String>, DeployError> {
         let mut created = self.prepare_certificates(hosts)?;
         let (topology, mut keys) = (&self.settings.topology, Vec::new());
         for node in topology.nodes() {
@@ -166,11 +165,11 @@ impl<'a> Directory<'a> {
     }
 
     /// Voters verify and restore what provinces archive, so their key files need that key too.
-    fn share_provinces_key(&self) -> Result<Vec<String>, Failure> {
+    fn share_provinces_key(&self) -> Result<Vec<String>, DeployError> {
         let topology = &self.settings.topology;
         let read = |file: &str| {
             let path = self.path.join(file);
-            fs::read_to_string(&path).map_err(|error| unreadable(&path, &error))
+            fs::read_to_string(&path).map_err(|error| unreadable(&path, error))
         };
         let key_file = |node| {
             self.settings
@@ -214,7 +213,7 @@ impl<'a> Directory<'a> {
         file: &str,
         node: &Node,
         hosts: &Hosts,
-    ) -> Result<bool, Failure> {
+    ) -> Result<bool, DeployError> {
         if key.starts_with("encryption.") {
             return Ok(key == MASTER_KEY
                 && hosts[node.name()].as_ref().is_ok_and(|host| {
@@ -224,9 +223,14 @@ impl<'a> Directory<'a> {
                     !(host.files.contains_key(file) || was_in_use && host.data.is_some())
                 }));
         }
-        let missing = format!("{file} is missing, which {} has as {key}", node.name());
+        let missing = |possible_user| DeployError::MissingFile {
+            file: file.to_owned(),
+            node: node.name().to_owned(),
+            key: key.to_owned(),
+            possible_user,
+        };
         if !SHARED_KEYS.contains(&key) {
-            return Err(Failure::new(Exit::NotFound, missing));
+            return Err(missing(None));
         }
         for (name, host) in hosts {
             let is_voter = self
@@ -242,16 +246,13 @@ impl<'a> Directory<'a> {
                 Err(_) => is_voter && hosts.values().flatten().any(|it| it.data.is_some()),
             };
             if has_key {
-                let advice = format!(
-                    "{name} may use that key already, so no new one is made. Put your copy there."
-                );
-                return Err(Failure::new(Exit::NotFound, missing).with_advice(advice));
+                return Err(missing(Some(name.clone())));
             }
         }
         Ok(true)
     }
 
-    fn prepare_certificates(&self, hosts: &Hosts) -> Result<Vec<String>, Failure> {
+    fn prepare_certificates(&self, hosts: &Hosts) -> Result<Vec<String>, DeployError> {
         let (topology, path) = (&self.settings.topology, self.path.join("pki"));
         let options = |directory| pki::Options {
             directory,
@@ -263,10 +264,7 @@ impl<'a> Directory<'a> {
                 .iter()
                 .filter(|it| it.1.as_ref().is_ok_and(|it| it.data.is_some()));
             if let Some((node, _)) = found.next() {
-                let message =
-                    format!("{node} belongs to a cluster already, but this directory has no pki/");
-                return Err(Failure::usage(message)
-                    .with_advice("Use the directory that set the cluster up, or its backup."));
+                return Err(DeployError::NoPki { node: node.clone() });
             }
             let staged = self.path.join("pki.new");
             let _ = fs::remove_dir_all(&staged);
@@ -305,7 +303,7 @@ impl<'a> Directory<'a> {
     }
 
     /// Gives the contexts the endpoints that are in service, which a stopped rollout leaves mixed.
-    pub(super) fn refresh_contexts(&self, members: &Members) -> Result<(), Failure> {
+    pub(super) fn refresh_contexts(&self, members: &Members) -> Result<(), DeployError> {
         if let Some(topology) = members.in_service(&self.settings.topology) {
             pki::Directory::open(&self.path.join("pki"), false)?.refresh_contexts(&topology)?;
         }
@@ -326,7 +324,7 @@ impl<'a> Directory<'a> {
 
     /// Runs `banyand config check` on every node's configuration, and returns the warnings. Each
     /// host checks again, with its own files, before it installs one. Only for a copy.
-    pub(super) fn check(&self) -> Result<Vec<String>, Failure> {
+    pub(super) fn check(&self) -> Result<Vec<String>, DeployError> {
         #[derive(Deserialize)]
         struct Checked {
             faults: Vec<String>,
@@ -338,7 +336,8 @@ impl<'a> Directory<'a> {
         };
         write(TOPOLOGY, topology.for_nodes().to_toml())?;
         write("trial.key", new_key())?;
-        let banyand = find_banyand(None).map_err(|error| Failure::because(Exit::Usage, &error))?;
+        let banyand =
+            find_banyand(None).map_err(|error| DeployError::Invalid(access::reason(&error)))?;
         let (mut command, mut nodes) = (Command::new(banyand), Vec::new());
         command
             .args(["config", "check", "--json"])
@@ -367,12 +366,12 @@ impl<'a> Directory<'a> {
         }
         let output = command
             .output()
-            .map_err(|error| Failure::because(Exit::Fault, &error))?;
+            .map_err(|error| DeployError::Failed(access::reason(&error)))?;
         let report =
             serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap_or_default();
         let checked = Vec::<Checked>::deserialize(&report["files"]).map_err(|_| {
             let said = String::from_utf8_lossy(&output.stderr);
-            Failure::new(Exit::Fault, format!("banyand config check failed: {said}"))
+            DeployError::Failed(format!("banyand config check failed: {said}"))
         })?;
         let lines = |of: fn(&Checked) -> &[String]| {
             let mut nodes_of = BTreeMap::<_, Vec<&str>>::new();
@@ -396,7 +395,7 @@ impl<'a> Directory<'a> {
         };
         match lines(|it| &it.faults).as_slice() {
             [] => Ok(lines(|it| &it.warnings)),
-            faults => Err(Failure::usage(format!(
+            faults => Err(DeployError::Invalid(format!(
                 "the configuration is invalid, and nothing was changed\n  {}",
                 faults.join("\n  ")
             ))),
@@ -404,7 +403,7 @@ impl<'a> Directory<'a> {
     }
 
     /// The files of every node.
-    pub(super) fn files(&self) -> Result<Files, Failure> {
+    pub(super) fn files(&self) -> Result<Files, DeployError> {
         let topology = &self.settings.topology;
         let (text, mut all) = (topology.for_nodes().to_toml(), Files::new());
         for node in topology.nodes() {
@@ -420,7 +419,7 @@ impl<'a> Directory<'a> {
             }
             let folder = self.path.join(format!("pki/nodes/{name}"));
             for entry in fs::read_dir(&folder)
-                .map_err(|error| unreadable(&folder, &error))?
+                .map_err(|error| unreadable(&folder, error))?
                 .flatten()
             {
                 let file = entry.file_name().to_string_lossy().into_owned();
@@ -434,7 +433,7 @@ impl<'a> Directory<'a> {
             let files = all.entry(name.to_owned()).or_default();
             for (file, kind) in paths {
                 let path = self.path.join(&file);
-                let bytes = fs::read(&path).map_err(|error| unreadable(&path, &error))?;
+                let bytes = fs::read(&path).map_err(|error| unreadable(&path, error))?;
                 files.insert(file, Wanted { kind, bytes });
             }
             let written = |text: &str| Wanted {
@@ -450,7 +449,7 @@ impl<'a> Directory<'a> {
         Ok(all)
     }
 
-    pub(super) fn operator(&self) -> Result<Client, Failure> {
+    pub(super) fn operator(&self) -> Result<Client, DeployError> {
         let topology = &self.settings.topology;
         let name = format!(
             "{}@{}",
@@ -459,7 +458,7 @@ impl<'a> Directory<'a> {
         );
         let (nodes, pki) = (Vec::from_iter(topology.nodes()), self.path.join("pki"));
         let client = access::connect(topology, &pki, &name, &nodes, access::call_options());
-        client.map_err(|error| Failure::because(Exit::Usage, &error))
+        client.map_err(|error| DeployError::Invalid(access::reason(&error)))
     }
 }
 
@@ -469,7 +468,7 @@ fn hex_keys(text: &str) -> impl Iterator<Item = String> {
     words.filter(|it| it.len() == 64).map(str::to_lowercase)
 }
 
-fn write_key(path: &Path, text: &str) -> Result<(), Failure> {
+fn write_key(path: &Path, text: &str) -> Result<(), DeployError> {
     let staged = path.with_added_extension("new");
     fs::create_dir_all(path.with_file_name(""))
         .and_then(|()| durable::stage(&staged, 0o600, &[text.as_bytes(), b"\n"]))
@@ -487,13 +486,4 @@ fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
         let name = entry?.file_name();
         copy_all(&from.join(&name), &to.join(name))
     })
-}
-
-fn unwritable(path: &Path) -> impl Fn(io::Error) -> Failure {
-    move |error| {
-        Failure::new(
-            Exit::Fault,
-            format!("cannot write {}: {error}", path.display()),
-        )
-    }
 }

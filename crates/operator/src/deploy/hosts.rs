@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_operator::internal::ask_host;
 use banyan_topology::{Node, Topology};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures::{StreamExt as _, stream};
 use serde::Deserialize;
 
 use super::settings::{Config, Settings, TOPOLOGY};
+use crate::host::ask_host;
 
 /// SSH sessions at a time.
 pub(super) const PARALLEL: usize = 16;
@@ -212,8 +212,8 @@ async fn ask(node: &Node, call: &[impl AsRef<str>]) -> Result<String, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The results are in the order of the items.
-pub(crate) async fn in_parallel<T, R>(items: &[T], work: impl AsyncFn(&T) -> R) -> Vec<R> {
+/// Works on as many items at once as there may be SSH sessions. The results keep their order.
+pub async fn in_parallel<T, R>(items: &[T], work: impl AsyncFn(&T) -> R) -> Vec<R> {
     let work = &work;
     let started = items
         .iter()

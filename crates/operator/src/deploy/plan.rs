@@ -13,15 +13,14 @@ use banyan_wire::v1::MemberStatus;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::Scope;
 use super::cluster::Members;
 use super::directory::{
     BACKUP_KEY, Files, IMAGE_KEY, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted,
 };
 use super::hosts::{Host, Hosts};
 use super::settings::{Package, Settings, TOPOLOGY, digest, is_province};
-use crate::commands::member::{differs, new_member};
-use crate::failure::Failure;
+use super::{DeployError, Scope};
+use crate::members::{differs, new_member};
 
 const SKEW_MAX: Duration = Duration::from_secs(2);
 /// Twice the default of `storage.disk_reserve`.
@@ -40,7 +39,7 @@ pub(super) struct Survey<'a> {
 
 /// What is to be done and, after a rollout, what came of it. This is the JSON result.
 #[derive(Debug, Default, Serialize, JsonSchema)]
-pub(crate) struct Plan {
+pub struct Plan {
     pub(super) dry_run: bool,
     /// New files in the workstation's directory.
     pub(super) created: Vec<String>,
@@ -116,7 +115,11 @@ pub(super) struct Unlisted {
 }
 
 impl Plan {
-    pub(super) fn new(survey: &Survey<'_>, files: &Files, scope: &Scope) -> Result<Self, Failure> {
+    pub(super) fn new(
+        survey: &Survey<'_>,
+        files: &Files,
+        scope: &Scope,
+    ) -> Result<Self, DeployError> {
         let topology = &survey.settings.topology;
         let mut plan = Self {
             unlisted: survey.unlisted(&scope.remove)?,
@@ -142,7 +145,7 @@ impl Plan {
                 "release {} cannot read this cluster's data, which has feature level {level}",
                 package.version
             );
-            return Err(Failure::usage(message));
+            return Err(DeployError::Invalid(message));
         }
         let members = survey.members.list();
         let strangers = scope
@@ -225,7 +228,7 @@ impl Plan {
 }
 
 impl Survey<'_> {
-    fn unlisted(&self, remove: &[String]) -> Result<Vec<Unlisted>, Failure> {
+    fn unlisted(&self, remove: &[String]) -> Result<Vec<Unlisted>, DeployError> {
         let nodes = self.settings.topology.nodes();
         let members = self.members.list().iter();
         let members =
@@ -249,7 +252,7 @@ impl Survey<'_> {
                     .any(|it| it.name() == *name && self.member(it).is_some() && !self.has_data(it))
         };
         match remove.iter().find(is_listed) {
-            Some(name) => Err(Failure::usage(format!(
+            Some(name) => Err(DeployError::Invalid(format!(
                 "{TOPOLOGY} still lists {name} with its ID; delete it there, or give it a new ID"
             ))),
             None => Ok(unlisted),

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use banyan_operator::cluster::{access, wait_for};
-use banyan_operator::internal::{HostError, ask_host};
 use banyan_topology::Node;
 use banyan_wire::v1::change_members_request::Change;
 use banyan_wire::v1::{self, StatusResponse};
@@ -18,7 +16,9 @@ use super::directory::{Files, Kind, Record};
 use super::hosts::{LIMIT, in_parallel};
 use super::plan::{Action, Outcome, Plan, Step, Unlisted};
 use super::settings::{Package, Settings};
-use crate::commands::member::{ask_at, new_member};
+use crate::cluster::{access, wait_for};
+use crate::host::{HostError, ask_host};
+use crate::members::{self, new_member};
 
 /// A package may have to cross a slow line.
 const UPLOAD_LIMIT: Duration = Duration::from_secs(7_200);
@@ -138,14 +138,14 @@ impl Rollout<'_> {
             ..Default::default()
         };
         let leader = self.cluster.wait_for_leader(SETTLE).await?.leader_endpoint;
-        let asked = ask_at(
+        let asked = members::change(
             &self.cluster.client,
             &leader,
             request,
             Instant::now() + self.wait,
         )
         .await;
-        let warning = asked.map_err(|it| it.message)?.outbox_warning;
+        let warning = asked.map_err(|it| it.to_string())?.outbox_warning;
         if !warning.is_empty() {
             (self.progress)(&format!("warning: {warning}"));
         }
@@ -302,7 +302,7 @@ impl Run<'_> {
     fn remember(&self, change: impl FnOnce(&mut Record)) -> Result<(), String> {
         let mut record = self.rollout.record.borrow_mut();
         change(&mut record);
-        record.write(self.rollout.path).map_err(|it| it.message)
+        record.write(self.rollout.path).map_err(|it| it.to_string())
     }
 
     /// Changes one node, and notes the outcome.

@@ -12,11 +12,11 @@ use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 use toml::{Table, Value};
 
-use crate::exit::Exit;
-use crate::failure::Failure;
+use super::error::{DeployError, unreadable};
 
-pub(super) const TOPOLOGY: &str = "topology.toml";
-const TEMPLATE: &str = include_str!("../../../../../cluster/package/node.toml");
+/// The name of the topology file in a deployment's directory.
+pub const TOPOLOGY: &str = "topology.toml";
+const TEMPLATE: &str = include_str!("../../../../cluster/package/node.toml");
 const BACKUP_KEY: &str = "secrets/backup.key";
 /// Provinces archive their access records under this key, so they cannot read backups.
 pub(super) const PROVINCES_KEY: &str = "secrets/backup-provinces.key";
@@ -65,14 +65,14 @@ pub(super) struct Package {
 }
 
 impl Settings {
-    pub(super) fn load(directory: &Path) -> Result<Self, Failure> {
+    pub(super) fn load(directory: &Path) -> Result<Self, DeployError> {
         let path = directory.join(TOPOLOGY);
-        let text = fs::read_to_string(&path).map_err(|error| unreadable(&path, &error))?;
+        let text = fs::read_to_string(&path).map_err(|error| unreadable(&path, error))?;
         Self::parse(&text, |node| {
             let path = directory.join(format!("{node}.toml"));
             match fs::read_to_string(&path) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-                read => read.map(Some).map_err(|error| unreadable(&path, &error)),
+                read => read.map(Some).map_err(|error| unreadable(&path, error)),
             }
         })
     }
@@ -80,9 +80,9 @@ impl Settings {
     /// `own_file` returns a node's `NODE.toml`, which takes the place of the template.
     pub(super) fn parse(
         text: &str,
-        own_file: impl Fn(&str) -> Result<Option<String>, Failure>,
-    ) -> Result<Self, Failure> {
-        let invalid = |cause: String| Failure::usage(format!("{TOPOLOGY}: {cause}"));
+        own_file: impl Fn(&str) -> Result<Option<String>, DeployError>,
+    ) -> Result<Self, DeployError> {
+        let invalid = |cause: String| DeployError::Invalid(format!("{TOPOLOGY}: {cause}"));
         let parsed = Topology::parse(text).map_err(|error| invalid(error.to_string()))?;
         if !parsed.unknown_keys.is_empty() {
             return Err(invalid(format!(
@@ -107,8 +107,9 @@ impl Settings {
         let mut configs = BTreeMap::new();
         for node in topology.nodes() {
             let name = node.name();
-            let invalid =
-                |cause: String| Failure::usage(format!("the configuration of {name}: {cause}"));
+            let invalid = |cause: String| {
+                DeployError::Invalid(format!("the configuration of {name}: {cause}"))
+            };
             let is_province = is_province(&topology, node);
             let key = if is_province {
                 PROVINCES_KEY
@@ -153,8 +154,8 @@ impl Settings {
     }
 
     /// The package that the topology names, or else the only one in the directory.
-    pub(super) fn package(&self, directory: &Path) -> Result<Option<Package>, Failure> {
-        let entries = fs::read_dir(directory).map_err(|error| unreadable(directory, &error))?;
+    pub(super) fn package(&self, directory: &Path) -> Result<Option<Package>, DeployError> {
+        let entries = fs::read_dir(directory).map_err(|error| unreadable(directory, error))?;
         let names = entries
             .flatten()
             .filter_map(|it| it.file_name().into_string().ok());
@@ -164,13 +165,10 @@ impl Settings {
             (Some(named), _) => directory.join(named),
             (None, []) => return Ok(None),
             (None, [only]) => directory.join(only),
-            (None, _) => {
-                let message = format!("{} has several packages", directory.display());
-                return Err(Failure::usage(message).with_advice("Keep one, or set deploy.package."));
-            }
+            (None, _) => return Err(DeployError::SeveralPackages(directory.to_owned())),
         };
         let package = Package::read(&path);
-        package.map(Some).map_err(|error| unreadable(&path, &error))
+        package.map(Some).map_err(|error| unreadable(&path, error))
     }
 }
 
@@ -184,7 +182,7 @@ pub(super) fn is_province(topology: &Topology, node: &Node) -> bool {
 fn check_separate_credentials(
     topology: &Topology,
     configs: &BTreeMap<String, Config>,
-) -> Result<(), Failure> {
+) -> Result<(), DeployError> {
     let credentials = |node: &Node| {
         let files = configs[node.name()].files();
         let files = files.filter(|(key, _)| key.ends_with(".credentials_file"));
@@ -194,7 +192,7 @@ fn check_separate_credentials(
     let central = Vec::from_iter(voters.flat_map(credentials));
     for node in topology.nodes() {
         if is_province(topology, node) && credentials(node).iter().any(|it| central.contains(it)) {
-            return Err(Failure::usage(format!(
+            return Err(DeployError::Invalid(format!(
                 "the configuration of {}: backup.credentials_file would copy the voters' \
                  credentials to this province; give it its own in [deploy.sites.{}]",
                 node.name(),
@@ -381,21 +379,13 @@ fn digest_of(input: impl Read) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&output).chars().take(64).collect())
 }
 
-pub(super) fn unreadable(path: &Path, error: &io::Error) -> Failure {
-    let exit = match error.kind() {
-        io::ErrorKind::NotFound => Exit::NotFound,
-        _ => Exit::Usage,
-    };
-    Failure::new(exit, format!("cannot read {}: {error}", path.display()))
-}
-
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
 
     /// Three voters and the province `n4`.
-    pub(crate) fn settings(more: &str) -> Result<Settings, Failure> {
-        let example = include_str!("../../../../../cluster/three-sites.toml");
+    pub(crate) fn settings(more: &str) -> Result<Settings, DeployError> {
+        let example = include_str!("../../../../cluster/three-sites.toml");
         let (example, _) = example.split_once("\n[deploy").unwrap();
         let province = "[[sites]]\nname = 'nghe-an'\ntitle = 'Nghệ An'\nrole = 'province'\n\
                         province = '40'\naddress = '127.0.4.1'\n\
@@ -428,7 +418,7 @@ pub(super) mod tests {
     fn a_common_key_is_refused_if_it_would_be_copied_to_a_province() {
         for key in SEPARATE_KEYS {
             let common = format!("[deploy.settings]\n{key} = 'a.key'");
-            let message = settings(&common).err().unwrap().message;
+            let message = settings(&common).err().unwrap().to_string();
             assert!(message.contains(&format!("n4: {key} in")), "{message}");
             for text in [
                 format!("{common}\n[deploy.sites.nghe-an]\n{key} = 'b.key'"),
@@ -448,7 +438,7 @@ pub(super) mod tests {
             format!("[deploy.settings]\nbackup.url = 's3://backups'\n{file}"),
             format!("[deploy.sites.central]\n{file}\n[deploy.nodes.n4]\n{file}"),
         ] {
-            let message = settings(&text).err().unwrap().message;
+            let message = settings(&text).err().unwrap().to_string();
             assert!(message.contains("n4: backup.credentials_file"), "{message}");
         }
     }
@@ -511,7 +501,7 @@ pub(super) mod tests {
                 "backup.ca_file",
             ),
         ] {
-            let message = settings(text).err().unwrap().message;
+            let message = settings(text).err().unwrap().to_string();
             assert!(message.contains(cause), "{message}");
         }
     }

@@ -22,7 +22,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("document", "domain wire"),
     ("outbox", "domain seeded-bugs wire"),
     ("pki", "document io topology wire"),
-    ("operator", "client io pki topology wire"),
+    ("operator", "client domain io pki topology wire"),
     ("client", "domain io wire"),
     ("import", "child client domain io qcvn wire"),
     ("fuzz", "card fingerprint import qcvn wire"),

@@ -12,6 +12,7 @@ use std::time::Duration;
 use banyan_client::Client;
 use banyan_io::{durable, https};
 use banyan_operator::cluster::{Layout, access, find_banyand};
+use banyan_operator::deploy::in_parallel;
 use banyan_operator::internal::{HostError, ask_host};
 use banyan_pki::identities;
 use banyan_topology::Node;
@@ -21,7 +22,6 @@ use serde::Serialize;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use crate::commands::deploy::in_parallel;
 use crate::commands::pki::read_topology;
 use crate::exit::Exit;
 use crate::failure::Failure;

@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use banyan_drill::rehearsal::lock::{self, RESTORED};
+use banyan_drill::cluster::lock::{self, RESTORED};
 use banyan_operator::cluster::LocalCluster;
 use clap::Args;
 

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use banyan_drill::rehearsal::restore;
 use banyan_drill::reports::restore_report::RestoreReport;
+use banyan_operator::deploy::backup_key;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Listed, attach, filed, run};
 use crate::commands::backup::Repository;
-use crate::commands::deploy::backup_key;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use banyan_drill::cluster::lock::{Custody, CustodyError};
 use banyan_drill::demo::days_ago;
 use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal;
-use banyan_drill::rehearsal::lock::{Custody, CustodyError};
 use banyan_drill::rehearsal::plan::{Plan, PlanError, Strike};
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_drill::reports::outbox::QueuedBirths;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use banyan_operator::internal::CONFIG_DIR;
 use banyan_topology::Node;
 
 use super::super::directory::BACKUP_KEY;
 use super::super::hosts::Installed;
 use super::super::settings::{PROVINCES_KEY, digest, is_province};
 use super::{Site, Step};
+use crate::host::CONFIG_DIR;
 
 impl Site<'_> {
     /// Deletes or reports them. Only a secret that another node has too is deleted.

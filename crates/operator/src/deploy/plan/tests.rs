@@ -6,7 +6,6 @@ use banyan_wire::v1::StatusResponse;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::super::Place;
 use super::super::hosts::{Data, Installed};
 use super::super::settings::tests::settings;
 use super::*;
@@ -135,7 +134,6 @@ impl World {
             members: &self.members,
         };
         let scope = Scope {
-            place: Place { dir: ".".into() },
             remove: self.remove.clone(),
             no_start: false,
         };

@@ -6,7 +6,8 @@ use super::{Action, Outcome, Plan, Step};
 const NAMED_MAX: usize = 4;
 
 impl Plan {
-    pub(crate) fn words(&self) -> String {
+    /// One line for each change, problem and warning, and a summary.
+    pub fn words(&self) -> String {
         let verb = if self.dry_run || self.is_untouched() {
             "Would create"
         } else {
