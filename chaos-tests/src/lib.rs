@@ -6,4 +6,5 @@ pub mod harness;
 pub mod lossy_fs;
 pub mod process;
 pub mod registers;
+pub mod scenarios;
 pub mod sim;

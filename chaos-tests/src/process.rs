@@ -39,3 +39,23 @@ mod wall;
 mod windows;
 
 pub use clocks::SharedClock;
+
+/// Tests of the runner's private parts.
+pub mod scenarios {
+    pub use super::clocks::scenarios::*;
+    pub use super::corruption::scenarios::*;
+    pub use super::damage::scenarios::*;
+    pub use super::jobs::scenarios::*;
+    pub use super::leftovers::scenarios::*;
+    pub use super::name::scenarios::*;
+    pub use super::namespaces::scenarios::*;
+    pub use super::network::scenarios::*;
+    pub use super::node_exits::scenarios::*;
+    pub use super::oracles::scenarios::*;
+    pub use super::outcome::scenarios::*;
+    pub use super::plan::scenarios::*;
+    pub use super::preload::scenarios::*;
+    pub use super::relay::scenarios::*;
+    pub use super::run::scenarios::*;
+    pub use super::wall::scenarios::*;
+}

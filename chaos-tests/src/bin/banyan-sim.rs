@@ -143,7 +143,7 @@ fn one(seed: u64, lines: bool, length: Duration) -> bool {
 }
 
 fn run_all(plan: &Sweep) -> Totals {
-    let totals = sweep(plan, |report| {
+    let totals = sweep(plan, &|report| {
         if !report.kept() {
             say(&report.to_string());
             say(&format!("  to replay: banyan-sim one {}", report.seed));
@@ -213,7 +213,7 @@ mod bugs {
         let mut sound = true;
         if only.is_none() {
             plant(None);
-            let totals = sweep(&plan, |_| {});
+            let totals = sweep(&plan, &|_| {});
             sound = totals.broken.is_empty();
             say(&format!(
                 "without a bug: {} seeds, {} broke a promise",
@@ -224,7 +224,7 @@ mod bugs {
         let mut table = Vec::new();
         for bug in wanted {
             (bug.plant)();
-            let totals = sweep(&plan, |_| {});
+            let totals = sweep(&plan, &|_| {});
             let first = totals.broken.first();
             let by = first.and_then(|report| report.seen.violations.first());
             let report = BugReport {

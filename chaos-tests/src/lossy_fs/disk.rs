@@ -13,6 +13,7 @@ use std::ffi::{OsStr, OsString};
 use std::time::SystemTime;
 
 use file::FileBody;
+pub use file::scenarios::a_file_falls_back_to_its_last_sync;
 pub use power::{Losses, PowerCut};
 
 /// The root directory, as FUSE numbers it.
@@ -468,6 +469,3 @@ impl Disk {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -170,8 +170,8 @@ impl SharedClock {
     }
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use std::ffi::OsString;
     use std::process::Command;
 
@@ -202,8 +202,7 @@ mod tests {
         preload::wrapper(&[clocks.preloaded(node).unwrap()])
     }
 
-    #[test]
-    fn step_shows_at_once_and_goes_away_again() {
+    pub fn step_shows_at_once_and_goes_away_again() {
         let folder = tempfile::tempdir().unwrap();
         let topology = Topology::parse(TOPOLOGY).unwrap().topology;
         let mut rng = ChaCha8Rng::seed_from_u64(1);

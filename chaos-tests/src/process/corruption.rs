@@ -266,8 +266,8 @@ fn reader(storm: &Storm) -> Result<Client> {
     Ok(cluster.client_with(&cluster.centre_name(), &all, options)?)
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use banyan_drill::demo::days_ago;
     use banyan_drill::load::commands;
     use banyan_drill::load::history::{Acknowledgement, WriteKind};
@@ -329,8 +329,7 @@ mod tests {
         }
     }
 
-    #[test]
-    fn only_an_end_that_says_what_was_wrong_is_clear() {
+    pub fn only_an_end_that_says_what_was_wrong_is_clear() {
         for (how, clear) in [
             (ENDED_BY_FAULT, true),
             (REFUSED, true),
@@ -342,8 +341,7 @@ mod tests {
         }
     }
 
-    #[test]
-    fn content_counts_and_what_is_behind_the_state_that_was_read_does_not() {
+    pub fn content_counts_and_what_is_behind_the_state_that_was_read_does_not() {
         let (pin, promised, version) = birth();
         let wrong = |answer: &v1::GetHistoryResponse, applied| {
             wrong_versions(&pin, &promised, answer, applied)

@@ -126,14 +126,13 @@ pub(super) fn empty(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use rand::SeedableRng;
 
     use super::*;
 
-    #[test]
-    fn one_bit_differs_and_the_copy_makes_it_good() {
+    pub fn one_bit_differs_and_the_copy_makes_it_good() {
         let folder = tempfile::tempdir().unwrap();
         let (data, kept) = (folder.path().join("data"), folder.path().join("kept"));
         fs::create_dir_all(data.join("state")).unwrap();

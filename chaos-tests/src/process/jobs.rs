@@ -123,12 +123,10 @@ fn first_missing(seen: &BTreeSet<Success>, nodes: &[String]) -> Option<String> {
     Some(format!("no {SCRUB} on {node}"))
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use super::*;
 
-    #[test]
-    fn every_job_must_succeed_somewhere_and_a_scrub_everywhere() {
+    pub fn every_job_must_succeed_somewhere_and_a_scrub_everywhere() {
         let success = |job: &str, node: &str| Success {
             job: job.to_owned(),
             node: node.to_owned(),

@@ -134,23 +134,21 @@ fn tell(what: &str, done: anyhow::Result<()>) {
     }
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use std::os::fd::AsRawFd as _;
 
     use nix::mount::{MsFlags, mount};
 
     use super::*;
 
-    #[test]
-    fn mounts_of_others_are_left_alone() {
+    pub fn mounts_of_others_are_left_alone() {
         let text = "proc /proc proc rw 0 0\nbanyan-lossy /tmp/a fuse rw 0 0\nother-lossy /tmp/b fuse rw 0 0\nbroken\n";
         assert_eq!(places(text), [Path::new("/tmp/a")]);
     }
 
-    #[tokio::test]
-    #[ignore = "needs root and FUSE"]
-    async fn as_root_mount_whose_process_is_gone_is_told_from_one_that_is_served() {
+    #[tokio::main(flavor = "current_thread")]
+    pub async fn as_root_mount_whose_process_is_gone_is_told_from_one_that_is_served() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().to_owned();
         let device = fs::File::options()
@@ -172,9 +170,8 @@ mod tests {
         umount2(&path, MntFlags::MNT_DETACH).unwrap();
     }
 
-    #[tokio::test]
-    #[ignore = "needs root and FUSE; fusermount3 would wait for the open file"]
-    async fn as_root_disk_that_is_dropped_while_a_file_of_it_is_open_does_not_stay() {
+    #[tokio::main(flavor = "current_thread")]
+    pub async fn as_root_disk_that_is_dropped_while_a_file_of_it_is_open_does_not_stay() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().to_owned();
         let disk = lossy_fs::LossyFs::mount(&path).unwrap();
@@ -189,8 +186,7 @@ mod tests {
         drop(open);
     }
 
-    #[test]
-    fn few_kept_folders_stay_and_nothing_else_goes() {
+    pub fn few_kept_folders_stay_and_nothing_else_goes() {
         let folder = tempfile::tempdir().unwrap();
         let names = (1..=7).map(|pid| format!("{KEPT}banyan-chaos-{pid}-1"));
         for name in names.chain(["mine".to_owned(), "kept-mine".to_owned()]) {

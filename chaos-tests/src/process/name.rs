@@ -65,12 +65,11 @@ fn started_ticks(pid: u32) -> io::Result<u64> {
         .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "unexpected /proc/<pid>/stat"))
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use super::*;
 
-    #[test]
-    fn run_is_found_again_by_its_name_and_only_while_it_is_that_process() {
+    pub fn run_is_found_again_by_its_name_and_only_while_it_is_that_process() {
         let own = RunName::own().unwrap();
         let namespace = format!("{own}-central-1");
         assert_eq!(RunName::at_start_of(&namespace), Some(own));
@@ -83,8 +82,7 @@ mod tests {
         assert!(!earlier.runs());
     }
 
-    #[test]
-    fn names_of_others_are_left_alone() {
+    pub fn names_of_others_are_left_alone() {
         for text in [
             "",
             "banyan-chaos",

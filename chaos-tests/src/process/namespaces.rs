@@ -226,8 +226,8 @@ fn pair(one: &str, interface: &str, other: &str, peer: &str) -> Result<()> {
     tools::call("ip", &[&first[..], &second[..]].concat())
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use std::net::UdpSocket;
     use std::thread;
     use std::time::Duration;
@@ -265,9 +265,7 @@ mod tests {
         arrived
     }
 
-    #[test]
-    #[ignore = "needs root, iproute2 and nftables"]
-    fn as_root_weather_is_of_single_directions_and_clients_do_not_feel_it() {
+    pub fn as_root_weather_is_of_single_directions_and_clients_do_not_feel_it() {
         let run = RunName::own().unwrap();
         let topology = Topology::parse(TOPOLOGY).unwrap().topology;
         // On a thread of its own, which moves to the clients' namespace.

@@ -123,12 +123,10 @@ pub(super) fn all_but(all: &[String], those: &[String]) -> Vec<String> {
         .collect()
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use super::*;
 
-    #[test]
-    fn cut_stays_where_a_loss_is_added_and_directions_are_apart() {
+    pub fn cut_stays_where_a_loss_is_added_and_directions_are_apart() {
         let node = |name: &str| vec![name.to_owned()];
         let mut weather = Weather::default();
         weather.trouble(&node("a"), &node("b"), Trouble::Cut);

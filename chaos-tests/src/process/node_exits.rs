@@ -134,15 +134,13 @@ fn disorder(stopped: &Stopped, known: &BTreeSet<String>) -> Vec<(&'static str, S
     late.chain(ended).collect()
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use std::os::unix::process::ExitStatusExt as _;
     use std::process::ExitStatus;
 
     use super::*;
 
-    #[test]
-    fn node_that_is_late_or_ends_with_a_code_or_by_a_signal_has_not_stopped_in_order() {
+    pub fn node_that_is_late_or_ends_with_a_code_or_by_a_signal_has_not_stopped_in_order() {
         let raw = |status| ExitStatus::from_raw(status);
         let stopped = Stopped {
             late: vec!["a".to_owned()],

@@ -216,15 +216,14 @@ fn stamps_are_true(entries: &[Entry], wall: &Readings, findings: &mut Findings) 
     }
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use banyan_domain::{IdempotencyKey, Timestamp};
     use banyan_drill::load::history::{
         Acknowledgement, ClientIndex, Key, Pin, WriteKind, WriteOutcome,
     };
 
     use super::*;
-    use crate::process::wall::tests::readings;
+    use crate::process::wall::scenarios::readings;
     use crate::registers::record::Answer;
 
     /// A write from one second to the next, that was stamped at a time of the same clock.
@@ -258,8 +257,7 @@ mod tests {
         findings.counts().keys().copied().collect()
     }
 
-    #[test]
-    fn each_rule_of_positions_terms_and_stamps_finds_what_breaks_it() {
+    pub fn each_rule_of_positions_terms_and_stamps_finds_what_breaks_it() {
         let first = stamped(0, 5, 2, 500);
         assert!(found(&[first.clone(), stamped(2, 6, 2, 2_500)]).is_empty());
         // As far off as a leader's clock may be.
@@ -276,8 +274,7 @@ mod tests {
     }
 
     /// As it was in the run that taught it: the machine's clock was set 25 seconds ahead, and all nodes went with it.
-    #[test]
-    fn stamps_follow_the_clock_of_the_machine_and_no_other() {
+    pub fn stamps_follow_the_clock_of_the_machine_and_no_other() {
         let wall = readings(&[0, 0, 0, 25, 25, 25, 25, 25, 25]);
         let rules = |stamp: i64| {
             let mut findings = Findings::default();
@@ -290,8 +287,7 @@ mod tests {
         assert_eq!(rules(5_500), ["wrong_stamp"], "on the old time");
     }
 
-    #[test]
-    fn writes_of_registers_are_held_to_the_same_rules() {
+    pub fn writes_of_registers_are_held_to_the_same_rules() {
         let first = stamped(0, 5, 2, 500);
         let register = |position, term, time_ms| {
             let mut kept = Kept::default();
@@ -339,8 +335,7 @@ mod tests {
         }
     }
 
-    #[test]
-    fn only_what_began_after_an_answer_must_be_behind_it() {
+    pub fn only_what_began_after_an_answer_must_be_behind_it() {
         let writes = [
             moment(0, 10, 5),
             moment(5, 20, 4), // beside the first
@@ -353,8 +348,7 @@ mod tests {
         assert_eq!(not_in_order(&all, &all, Order::NotEarlier), []);
     }
 
-    #[test]
-    fn read_before_an_acknowledged_write_is_found() {
+    pub fn read_before_an_acknowledged_write_is_found() {
         let write = moment(0, 10, 7);
         let stale = moment(11, 12, 6);
         let fine = moment(9, 12, 6);

@@ -223,12 +223,10 @@ pub(super) fn checker(judged: &Judged, findings: &Findings) -> String {
     }
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use super::*;
 
-    #[test]
-    fn failed_run_tells_what_it_found_and_does_not_pass() {
+    pub fn failed_run_tells_what_it_found_and_does_not_pass() {
         let failed = Some("no way in".to_owned());
         let broken = BTreeMap::from([("lost".to_owned(), 1)]);
         let code = |report: Report| (report.passed(), report.exit_code());

@@ -187,14 +187,12 @@ pub(super) fn apart(rng: &mut ChaCha8Rng) -> ChaCha8Rng {
 /// How often each kind was done.
 pub(super) type Counts = BTreeMap<Kind, u64>;
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use strum::VariantArray as _;
 
     use super::*;
 
-    #[test]
-    fn rounds_of_a_seed_do_not_depend_on_what_is_drawn_in_them() {
+    pub fn rounds_of_a_seed_do_not_depend_on_what_is_drawn_in_them() {
         let draw = |seed, each: &dyn Fn(usize) -> usize| -> Vec<(Round, u64)> {
             let mut rng = ChaCha8Rng::seed_from_u64(seed);
             let mut deck = Deck::new(Kind::VARIANTS.to_vec());
@@ -213,8 +211,7 @@ mod tests {
         assert_ne!(rounds, draw(8, &|_| 0));
     }
 
-    #[test]
-    fn every_seed_begins_with_a_repair_and_a_cut_off_province() {
+    pub fn every_seed_begins_with_a_repair_and_a_cut_off_province() {
         for seed in 0..100 {
             let mut rng = ChaCha8Rng::seed_from_u64(seed);
             let mut deck = Deck::new(Kind::VARIANTS.to_vec());
@@ -229,8 +226,7 @@ mod tests {
         }
     }
 
-    #[test]
-    fn seed_draws_the_same_rounds_and_every_kind_equally_often() {
+    pub fn seed_draws_the_same_rounds_and_every_kind_equally_often() {
         let draw = |seed| {
             let mut rng = ChaCha8Rng::seed_from_u64(seed);
             let mut deck = Deck::new(Kind::VARIANTS.to_vec());

@@ -85,14 +85,13 @@ pub(super) fn wrapper(libraries: &[Preloaded]) -> Vec<OsString> {
     words
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use std::process::{Command, Stdio};
 
     use super::*;
 
-    #[test]
-    fn library_is_found_in_the_process_that_has_it_and_in_no_other() {
+    pub fn library_is_found_in_the_process_that_has_it_and_in_no_other() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().canonicalize().unwrap();
         let object = compile(&folder, "nothing", "int nothing(void) { return 0; }\n").unwrap();

@@ -111,15 +111,15 @@ impl Direction {
     }
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use tokio::net::TcpListener;
     use tokio::task::JoinSet;
 
     use super::*;
 
-    #[tokio::test]
-    async fn cut_holds_one_direction_and_what_was_held_arrives_afterwards() {
+    #[tokio::main(flavor = "current_thread")]
+    pub async fn cut_holds_one_direction_and_what_was_held_arrives_afterwards() {
         let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let front = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (to, at) = (server.local_addr().unwrap(), front.local_addr().unwrap());

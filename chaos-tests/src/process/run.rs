@@ -368,12 +368,11 @@ impl Running {
     }
 }
 
-#[cfg(test)]
-mod tests {
+#[allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+pub(super) mod scenarios {
     use super::*;
 
-    #[test]
-    fn every_kind_of_operation_has_to_be_answered_again() {
+    pub fn every_kind_of_operation_has_to_be_answered_again() {
         let counts = |each: u64| BTreeMap::from(KINDS.map(|kind| (kind, each)));
         let before = counts(100);
         assert_eq!(too_few(&before, &counts(100 + SERVED)), None);

@@ -121,8 +121,7 @@ fn wall_ms() -> i64 {
         .unwrap_or(0)
 }
 
-#[cfg(test)]
-pub(super) mod tests {
+pub(super) mod scenarios {
     use super::*;
 
     /// A clock read each second: `steps` are the seconds that it is ahead of the run's clock.
@@ -134,8 +133,7 @@ pub(super) mod tests {
         readings
     }
 
-    #[test]
-    fn a_stamp_is_held_against_what_the_clock_showed_around_it() {
+    pub fn a_stamp_is_held_against_what_the_clock_showed_around_it() {
         let between = |readings: &Readings, from, until| {
             readings.between(Duration::from_millis(from), Duration::from_millis(until))
         };

@@ -9,9 +9,6 @@ use porcupine_rs::{CheckResult, LinearizationInfo};
 use super::model::{self, Register};
 use super::record::{Act, Answer, Level, Operation, Read, Value};
 
-#[cfg(test)]
-mod tests;
-
 /// How long the checker may look at one register. It needs milliseconds where the history fits.
 const JUDGED_WITHIN: Duration = Duration::from_secs(20);
 
@@ -156,7 +153,7 @@ fn contents(operations: &[Operation]) -> Vec<Finding> {
 }
 
 /// No session read is older than what its client has seen: neither its version, nor its position, which covers all registers.
-fn sessions(operations: &[Operation]) -> Vec<Finding> {
+pub fn sessions(operations: &[Operation]) -> Vec<Finding> {
     let mut versions: BTreeMap<(usize, usize), u32> = BTreeMap::new();
     let mut positions: BTreeMap<usize, u64> = BTreeMap::new();
     let mut findings = Vec::new();

@@ -7,9 +7,6 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use banyan_chaos_tests::harness::{self, Folder};
-use banyan_chaos_tests::lossy_fs::LossyFs;
-use banyan_chaos_tests::lossy_fs::disk::PowerCut;
 use banyan_domain::{
     Actor, Envelope, FeatureLevel, IdempotencyKey, ImportId, NodeId, Position, Principal, Role,
     View as _,
@@ -24,6 +21,10 @@ use banyan_wire::v1;
 use prost::Message as _;
 use rand::{SeedableRng as _, seq::SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
+
+use crate::harness::{self, Folder};
+use crate::lossy_fs::LossyFs;
+use crate::lossy_fs::disk::PowerCut;
 
 const PERSONS: u64 = 2_000;
 
@@ -53,8 +54,7 @@ fn envelope(salt: u64, (key, sent): (IdempotencyKey, v1::Command)) -> Envelope {
     }
 }
 
-#[test]
-fn families_are_linked_exactly_as_online() {
+pub fn families_are_linked_exactly_as_online() {
     let folder = Folder::new("bulk-families").unwrap();
     let forms = (0..).zip(forms(folder.path()));
     let envelopes = Vec::from_iter(forms.map(|(salt, form)| envelope(salt, form)));
@@ -144,9 +144,8 @@ fn load(cluster: &LocalCluster, disk: &LossyFs, frames: &[Vec<u8>], syncs: u64) 
     })
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn an_import_resumes_after_kills_and_power_cuts() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn an_import_resumes_after_kills_and_power_cuts() {
     let folder = Folder::new("bulk-power-cut").unwrap();
     let mount = folder.path().join("disk");
     fs::create_dir(&mount).unwrap();

@@ -2,12 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_chaos_tests::sim::{
-    clock::true_time,
-    node::{Ask, Told},
-    peers::{Answer, CLIENTS, Request},
-    runtime::now,
-};
 use banyan_consensus::ReadLevel;
 use banyan_domain::{
     Actor, CalendarDate, Envelope, IdempotencyKey, NodeId, Pin, Position, Principal, Role,
@@ -15,7 +9,13 @@ use banyan_domain::{
 use banyan_drill::load::commands;
 use banyan_wire::command::{command_from_wire, fingerprint};
 
-use crate::starvation::simulate;
+use super::starvation::simulate;
+use crate::sim::{
+    clock::true_time,
+    node::{Ask, Told},
+    peers::{Answer, CLIENTS, Request},
+    runtime::now,
+};
 
 const DEADLINE: Duration = Duration::from_millis(300);
 const ROUND_TRIP: Duration = Duration::from_millis(3);
@@ -38,8 +38,7 @@ fn birth() -> Envelope {
     }
 }
 
-#[test]
-fn reads_and_writes_without_a_quorum_end_by_their_deadline() {
+pub fn reads_and_writes_without_a_quorum_end_by_their_deadline() {
     simulate(async |nation, leader| {
         let all = Vec::from_iter(nation.living().iter().map(|it| it.id()));
         nation.cut(&all, &all, true);

@@ -4,11 +4,12 @@ use std::fs::{self, File};
 use std::path::Path;
 use std::time::Duration;
 
-use banyan_chaos_tests::harness::{self, Folder, Importing};
-use banyan_chaos_tests::lossy_fs::LossyFs;
-use banyan_chaos_tests::lossy_fs::disk::{Losses, PowerCut};
 use banyan_drill::cluster::{ClusterError, LocalCluster, wait_for};
 use banyan_drill::load::history::History;
+
+use crate::harness::{self, Folder, Importing};
+use crate::lossy_fs::LossyFs;
+use crate::lossy_fs::disk::{Losses, PowerCut};
 
 /// How long the control waits for writes that, it is sure, will not come back.
 const LOSS_SEEN_WITHIN: Duration = Duration::from_secs(10);
@@ -63,9 +64,8 @@ async fn start_again(cluster: &mut LocalCluster) -> Result<(), ClusterError> {
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
     let seed = harness::seed("power_cut_of_all_nodes_at_once_loses_nothing_acknowledged");
     let folder = Folder::new("power-cut").unwrap();
     let (mut fs, mut cluster) = start(folder.path(), true).await;
@@ -117,9 +117,8 @@ async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
     folder.remove().unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn kills_and_power_cuts_during_conversion_and_rotation_lose_nothing() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn kills_and_power_cuts_during_conversion_and_rotation_lose_nothing() {
     let seed = harness::seed("kills_and_power_cuts_during_conversion_and_rotation_lose_nothing");
     let folder = Folder::new("power-cut-keys").unwrap();
     let (mut fs, mut cluster) = start(folder.path(), false).await;
@@ -195,9 +194,8 @@ async fn kills_and_power_cuts_during_conversion_and_rotation_lose_nothing() {
 }
 
 /// The control: on disks that answer syncs without doing them, the same test must find the loss.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn disks_that_lie_about_syncs_are_caught_by_the_same_check() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn disks_that_lie_about_syncs_are_caught_by_the_same_check() {
     let seed = harness::seed("disks_that_lie_about_syncs_are_caught_by_the_same_check");
     let folder = Folder::new("lying-disks").unwrap();
     let (mut fs, mut cluster) = start(folder.path(), true).await;

@@ -5,7 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_chaos_tests::sim::{
+use banyan_consensus::internal::avoid_leaders;
+use banyan_consensus::{Status, Timing};
+use banyan_domain::NodeId;
+use banyan_wire::v1::{Certainty, ClusterService, Evidence, LinkProbe, Probe, ProbeState, Stop};
+use openraft_rt::AsyncRuntime as _;
+use rand::{Rng as _, SeedableRng as _};
+use rand_chacha::ChaCha8Rng;
+
+use crate::sim::{
     clients::{Book, writes},
     nation::{Nation, VOTERS},
     network::Lane,
@@ -14,17 +22,8 @@ use banyan_chaos_tests::sim::{
     plan::Plan,
     runtime::{self, Simulated},
 };
-use banyan_consensus::internal::avoid_leaders;
-use banyan_consensus::{Status, Timing};
-use banyan_domain::NodeId;
-use banyan_service::internal::{Row, Standing, Table, stops, worse_leaders};
-use banyan_topology::SurvivalGoal;
-use banyan_wire::v1::{Certainty, ClusterService, Evidence, LinkProbe, Probe, ProbeState};
-use openraft_rt::AsyncRuntime as _;
-use rand::{Rng as _, SeedableRng as _};
-use rand_chacha::ChaCha8Rng;
 
-const TIMING: Timing = Timing::millis(100, 700, 1_400);
+pub const TIMING: Timing = Timing::millis(100, 700, 1_400);
 /// In heartbeats; longer than a failed transfer and the election after it.
 const SETTLE_STEPS: usize = 150;
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -32,7 +31,18 @@ const LANE: Lane = Lane::unordered(1);
 const PROVINCES: [u64; 2] = [6, 7];
 
 /// For one service: what the forecast said, and whether the service then worked.
-type Trial = (ClusterService, Option<Certainty>, bool);
+pub type Trial = (ClusterService, Option<Certainty>, bool);
+
+/// What the probes of each voter found.
+pub type Probes = BTreeMap<u64, Evidence>;
+
+/// The forecast under test. The caller supplies it, so that the simulator builds without `service`.
+pub struct Forecast {
+    /// The voters that should not take over from the leader with this status.
+    pub worse_leaders: fn(Status, &Probes) -> BTreeSet<NodeId>,
+    /// What stops if these nodes, which make up this site, are lost.
+    pub stops: fn(Status, &Probes, &BTreeSet<NodeId>, &str) -> Vec<Stop>,
+}
 
 /// Calls each other node, as the link probes do.
 async fn probe(nation: &Nation, from: u64) -> Evidence {
@@ -55,39 +65,18 @@ async fn probe(nation: &Nation, from: u64) -> Evidence {
     evidence
 }
 
-fn table(status: Status, evidence: &BTreeMap<u64, Evidence>) -> Table {
-    let rows = status.members.into_iter().map(|(id, seen)| {
-        let responds = id == status.node || seen.acked.is_some_and(|it| it < TIMING.election_max);
-        let row = Row {
-            name: id.to_string(),
-            site: seen.member.site,
-            standing: if responds {
-                Standing::Replicates
-            } else {
-                Standing::Behind
-            },
-            evidence: evidence.get(&id.get()).cloned().map(Into::into),
-        };
-        (id, row)
-    });
-    Table {
-        goal: SurvivalGoal::Site,
-        leader: status.node,
-        rows: rows.collect(),
-        voter_sets: status.voter_sets,
-        needs_matcher: false,
-    }
-}
-
 /// Probes all links, and keeps leadership from returning to a preferred voter that cannot lead.
-async fn settle(nation: &Nation) -> BTreeMap<u64, Evidence> {
+async fn settle(forecast: &Forecast, nation: &Nation) -> Probes {
     let mut evidence = BTreeMap::new();
     for node in VOTERS {
         evidence.insert(*node, probe(nation, *node).await);
     }
     for _ in 0..SETTLE_STEPS {
         if let Some((_, leader)) = nation.leader() {
-            avoid_leaders(&leader, worse_leaders(&table(leader.status(), &evidence)));
+            avoid_leaders(
+                &leader,
+                (forecast.worse_leaders)(leader.status(), &evidence),
+            );
         }
         Simulated::sleep(TIMING.heartbeat).await;
     }
@@ -95,7 +84,7 @@ async fn settle(nation: &Nation) -> BTreeMap<u64, Evidence> {
 }
 
 /// Empty if the broken links alone leave no leader to make a forecast.
-async fn trials(nation: &Nation, seed: u64, site: &str) -> Vec<Trial> {
+async fn trials(forecast: &Forecast, nation: &Nation, seed: u64, site: &str) -> Vec<Trial> {
     let (mut rng, book) = (ChaCha8Rng::seed_from_u64(seed), Book::default());
     assert!(nation.form().await);
     for _ in 0..rng.random_range(0..12) {
@@ -103,13 +92,13 @@ async fn trials(nation: &Nation, seed: u64, site: &str) -> Vec<Trial> {
         let from = rng.random_range(0..2);
         nation.cut(&[pair[from]], &[pair[1 - from]], rng.random());
     }
-    let evidence = settle(nation).await;
+    let evidence = settle(forecast, nation).await;
     if writes(nation, 2 * seed, &book, PATIENCE).await.is_err() {
         return Vec::new();
     }
     let status = nation.leader().unwrap().1.status();
     let lost = BTreeSet::from_iter(nation.at_site(site).iter().map(|it| NodeId(it.id())));
-    let stops = stops(&table(status, &evidence), &lost, Some(site));
+    let stops = (forecast.stops)(status, &evidence, &lost, site);
     let predicted = |service, node: String| {
         let mut stops = stops.iter();
         let stop = stops.find(|it| it.service() == service && it.node == node);
@@ -139,63 +128,38 @@ async fn trials(nation: &Nation, seed: u64, site: &str) -> Vec<Trial> {
     trials
 }
 
-/// Checks each trial, and counts the kinds.
-fn compare(seeds: std::ops::Range<u64>) -> BTreeMap<Trial, usize> {
-    let mut counts = BTreeMap::new();
-    for (seed, site) in
-        seeds.flat_map(|it| ["central", "recovery", "da-nang"].map(|site| (it, site)))
-    {
-        let mut plan = Plan::of(seed, Duration::ZERO);
-        (plan.settings.timing, plan.speed.stall_one_in) = (TIMING, 1 << 30);
-        let nation = Nation::new(seed, plan, Observer::new(false));
-        let run = runtime::run(seed, trials(&nation, seed, site));
-        for trial in run.expect_no_panic() {
-            let agrees = match trial {
-                (_, None, works) => works,
-                (_, Some(Certainty::Certain), works) => !works,
-                (_, Some(certainty), _) => certainty == Certainty::Possible,
-            };
-            assert!(agrees, "seed {seed}, losing {site}: {trial:?}");
-            *counts.entry(trial).or_default() += 1;
+impl Forecast {
+    /// Checks each trial, and counts the kinds.
+    pub fn compare(&self, seeds: std::ops::Range<u64>) -> BTreeMap<Trial, usize> {
+        let mut counts = BTreeMap::new();
+        for (seed, site) in
+            seeds.flat_map(|it| ["central", "recovery", "da-nang"].map(|site| (it, site)))
+        {
+            let mut plan = Plan::of(seed, Duration::ZERO);
+            (plan.settings.timing, plan.speed.stall_one_in) = (TIMING, 1 << 30);
+            let nation = Nation::new(seed, plan, Observer::new(false));
+            let run = runtime::run(seed, trials(self, &nation, seed, site));
+            for trial in run.expect_no_panic() {
+                let agrees = match trial {
+                    (_, None, works) => works,
+                    (_, Some(Certainty::Certain), works) => !works,
+                    (_, Some(certainty), _) => certainty == Certainty::Possible,
+                };
+                assert!(agrees, "seed {seed}, losing {site}: {trial:?}");
+                *counts.entry(trial).or_default() += 1;
+            }
         }
+        counts
     }
-    counts
-}
 
-#[test]
-fn the_forecast_matches_each_loss() {
-    let counts = compare(0..12);
-    assert!(counts.contains_key(&(ClusterService::Writes, Some(Certainty::Certain), false)));
-    assert!(counts.contains_key(&(ClusterService::Writes, None, true)));
-}
-
-/// "May stop" is no excuse: it is rare, and both outcomes occur.
-#[test]
-#[ignore = "slow"]
-fn the_forecast_matches_each_loss_for_many_seeds() {
-    let counts = compare(12..162);
-    println!("{counts:#?}");
-    let count = |trial| counts.get(&trial).copied().unwrap_or(0);
-    let mut possible = 0;
-    for service in [ClusterService::Writes, ClusterService::Replication] {
-        assert!(count((service, Some(Certainty::Certain), false)) > 0);
-        for works in [false, true] {
-            let trials = count((service, Some(Certainty::Possible), works));
-            assert!(trials > 0, "{service:?} {works}");
-            possible += trials;
-        }
+    pub fn leadership_does_not_return_to_a_preferred_voter_that_cannot_lead(&self) {
+        super::starvation::simulate(async |nation, _| {
+            nation.cut(&[1, 2], &[1, 2, 3, 4], true);
+            settle(self, nation).await;
+            let term = || nation.leader().map(|it| it.1.status().term).unwrap();
+            let before = term();
+            settle(self, nation).await;
+            assert_eq!(term(), before);
+        });
     }
-    assert!(5 * possible < counts.values().sum());
-}
-
-#[test]
-fn leadership_does_not_return_to_a_preferred_voter_that_cannot_lead() {
-    crate::starvation::simulate(async |nation, _| {
-        nation.cut(&[1, 2], &[1, 2, 3, 4], true);
-        settle(nation).await;
-        let term = || nation.leader().map(|it| it.1.status().term).unwrap();
-        let before = term();
-        settle(nation).await;
-        assert_eq!(term(), before);
-    });
 }

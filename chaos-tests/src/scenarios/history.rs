@@ -4,20 +4,18 @@ use std::mem::discriminant;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use banyan_chaos_tests::harness::{self, Folder};
-use banyan_chaos_tests::registers::check::{self, Finding};
-use banyan_chaos_tests::registers::clients::Clients;
-use banyan_chaos_tests::registers::faults::{self, Done, Fault};
-use banyan_chaos_tests::registers::record::{
-    Act, Answer, Level, Operation, Read, Recorder, Seen, Write,
-};
 use banyan_drill::cluster::LocalCluster;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow"]
-async fn history_through_kills_transfers_and_pauses_keeps_every_promise() {
+use crate::harness::{self, Folder};
+use crate::registers::check::{self, Finding};
+use crate::registers::clients::Clients;
+use crate::registers::faults::{self, Done, Fault};
+use crate::registers::record::{Act, Answer, Level, Operation, Read, Recorder, Seen, Write};
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn history_through_kills_transfers_and_pauses_keeps_every_promise() {
     let seed = harness::seed("history_through_kills_transfers_and_pauses_keeps_every_promise");
     let folder = Folder::new("history").unwrap();
     let mut rng = ChaCha8Rng::seed_from_u64(seed);

@@ -2,7 +2,6 @@
 
 mod scene;
 
-use banyan_chaos_tests::harness::CAUGHT_UP_WITHIN as WITHIN;
 use banyan_client::new_key;
 use banyan_drill::demo::days_ago;
 use banyan_drill::load::commands;
@@ -10,12 +9,13 @@ use banyan_drill::load::outbox::{Office, Paper};
 use banyan_wire::v1::{self, OutboxReason, OutboxState, command::Kind};
 use futures::{StreamExt as _, stream};
 
+use crate::harness::CAUGHT_UP_WITHIN as WITHIN;
 use scene::{LEADER, NEIGHBOUR, PROVINCE, Scene, UNTIL_HEALED, birth};
 
 const DAY_SECONDS: i64 = 86_400;
 
-#[tokio::test]
-async fn a_kill_during_intake_or_after_the_outcome_loses_nothing() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn a_kill_during_intake_or_after_the_outcome_loses_nothing() {
     let mut scene = Scene::start().await;
     let first = scene.queue(0..3).await;
     let forms: Vec<_> = (3..40).map(|number| (new_key(), birth(number))).collect();
@@ -68,9 +68,8 @@ async fn lose_reply(scene: &mut Scene, papers: &[Paper]) {
     scene.cluster.kill_node(PROVINCE).await.unwrap();
 }
 
-#[tokio::test]
-#[ignore = "slow"]
-async fn a_batch_in_flight_takes_effect_once_whichever_end_is_killed() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn a_batch_in_flight_takes_effect_once_whichever_end_is_killed() {
     let mut scene = Scene::start().await;
     for (victim, numbers) in [(PROVINCE, 0..5), (LEADER, 5..10)] {
         let papers = scene.queue(numbers).await;
@@ -86,9 +85,8 @@ async fn a_batch_in_flight_takes_effect_once_whichever_end_is_killed() {
     scene.finish(0).await;
 }
 
-#[tokio::test]
-#[ignore = "slow"]
-async fn a_write_that_times_out_at_the_leader_joins_the_queue_under_its_key() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn a_write_that_times_out_at_the_leader_joins_the_queue_under_its_key() {
     let scene = Scene::start().await;
     scene.at_centre(birth(0)).await;
     scene.wait_status(PROVINCE, |it| it.persons == 1).await;
@@ -109,8 +107,8 @@ fn in_other_province(number: u16) -> v1::Command {
     other
 }
 
-#[tokio::test]
-async fn the_same_birth_in_two_provinces_gets_one_pin_until_an_officer_decides() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn the_same_birth_in_two_provinces_gets_one_pin_until_an_officer_decides() {
     let mut scene = Scene::start().await;
     let neighbour = Office::at(&scene.cluster, "bac-ninh").unwrap();
     scene.cut(&[PROVINCE, NEIGHBOUR]).await;
@@ -157,8 +155,8 @@ fn change_directory(expected_version: u32, entry: v1::DirectoryEntry) -> v1::Com
     }
 }
 
-#[tokio::test]
-async fn a_suspended_officers_items_are_held_unless_they_already_took_effect() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn a_suspended_officers_items_are_held_unless_they_already_took_effect() {
     let mut scene = Scene::start().await;
     let held = scene.queue(0..1).await;
     let effective = scene.queue_after_lost_reply(1).await;
@@ -202,9 +200,8 @@ async fn a_suspended_officers_items_are_held_unless_they_already_took_effect() {
     scene.finish(0).await;
 }
 
-#[tokio::test]
-#[ignore = "slow"]
-async fn after_31_days_nothing_is_lost_repeated_or_renewed_automatically() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn after_31_days_nothing_is_lost_repeated_or_renewed_automatically() {
     let mut scene = Scene::start().await;
     let delivered = scene.queue(0..2).await;
     lose_reply(&mut scene, &delivered).await;
@@ -246,9 +243,8 @@ async fn after_31_days_nothing_is_lost_repeated_or_renewed_automatically() {
     scene.finish(0).await;
 }
 
-#[tokio::test]
-#[ignore = "slow"]
-async fn births_over_the_daily_quota_wait_through_a_snapshot_and_do_not_block_deaths() {
+#[tokio::main(flavor = "current_thread")]
+pub async fn births_over_the_daily_quota_wait_through_a_snapshot_and_do_not_block_deaths() {
     let mut scene = Scene::with_config(|config| {
         config.replace("per_day = 1000000000", "per_day = 3") + "[snapshots]\nkeep_entries = 100\n"
     })

@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use banyan_chaos_tests::harness::{self, Folder, Importing};
 use banyan_drill::cluster::LocalCluster;
 use banyan_drill::cluster::wait_for;
 use banyan_drill::load::history::History;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kill_any_node_or_site_at_3_random_moments() {
+use crate::harness::{self, Folder, Importing};
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn kill_any_node_or_site_at_3_random_moments() {
     kill_at_random_moments(3).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow"]
-async fn kill_any_node_or_site_at_20_random_moments() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn kill_any_node_or_site_at_20_random_moments() {
     kill_at_random_moments(20).await;
 }
 

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::time::{Duration, Instant};
 
-use banyan_chaos_tests::harness::{self, Folder};
-use banyan_chaos_tests::lossy_fs::LossyFs;
 use banyan_drill::cluster::LocalCluster;
 use banyan_drill::load::history::History;
 use banyan_drill::load::workload::Workload;
+
+use crate::harness::{self, Folder};
+use crate::lossy_fs::LossyFs;
 
 /// How long a test waits for what should take two seconds: the machine may be shared.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -115,9 +116,8 @@ impl Loaded {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn a_leader_with_a_stalled_disk_gives_leadership_away() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn a_leader_with_a_stalled_disk_gives_leadership_away() {
     let name = "a_leader_with_a_stalled_disk_gives_leadership_away";
     let mut loaded = Loaded::start("stalled-disk", harness::seed(name)).await;
     loaded.writes(100).await;
@@ -151,9 +151,8 @@ async fn a_leader_with_a_stalled_disk_gives_leadership_away() {
 }
 
 /// A heartbeat says that the leader is heard, which needs no disk.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs FUSE"]
-async fn followers_with_stalled_disks_keep_their_leader() {
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn followers_with_stalled_disks_keep_their_leader() {
     let name = "followers_with_stalled_disks_keep_their_leader";
     let mut loaded = Loaded::start("stalled-followers", harness::seed(name)).await;
     loaded.writes(100).await;

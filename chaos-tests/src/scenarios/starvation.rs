@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use banyan_chaos_tests::sim::{
+use banyan_consensus::Timing;
+use openraft_rt::AsyncRuntime as _;
+
+use crate::sim::{
     nation::Nation,
     network::Link,
     node::Node,
@@ -11,8 +14,6 @@ use banyan_chaos_tests::sim::{
     run::Options,
     runtime::{self, Simulated, now},
 };
-use banyan_consensus::Timing;
-use openraft_rt::AsyncRuntime as _;
 
 const TIMING: Timing = Timing::millis(150, 500, 1_000);
 
@@ -21,7 +22,7 @@ async fn sleep(millis: u64) {
 }
 
 /// Runs `script` on formed clusters, and gives it the leader.
-pub(crate) fn simulate(script: impl AsyncFn(&Nation, &Node)) {
+pub(super) fn simulate(script: impl AsyncFn(&Nation, &Node)) {
     for seed in 1..=8 {
         let mut plan = Plan::of(seed, Duration::ZERO);
         (plan.settings.timing, plan.link) = (TIMING, link(1));
@@ -67,9 +68,7 @@ async fn assert_replaced(nation: &Nation, old: Option<u64>, within_ms: u64) {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn responses_slower_than_the_heartbeat_interval_keep_the_lease() {
+pub fn responses_slower_than_the_heartbeat_interval_keep_the_lease() {
     simulate(async |nation, leader| {
         let before = term(nation);
         nation.net().set_default_link(link(80));
@@ -79,9 +78,7 @@ fn responses_slower_than_the_heartbeat_interval_keep_the_lease() {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn starved_voters_keep_a_leader_that_stalls_beyond_the_election_timeout() {
+pub fn starved_voters_keep_a_leader_that_stalls_beyond_the_election_timeout() {
     simulate(async |nation, leader| {
         let before = term(nation);
         for _ in 0..3 {
@@ -95,9 +92,7 @@ fn starved_voters_keep_a_leader_that_stalls_beyond_the_election_timeout() {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn only_starved_voters_wait_longer_and_only_for_a_leader_that_may_be_alive() {
+pub fn only_starved_voters_wait_longer_and_only_for_a_leader_that_may_be_alive() {
     let [kill, pause]: [fn(&Node); 2] = [Node::kill, Node::pause];
     for (starved, fault, within_ms) in
         [(false, pause, 700), (true, kill, 700), (true, pause, 1_700)]
@@ -113,9 +108,7 @@ fn only_starved_voters_wait_longer_and_only_for_a_leader_that_may_be_alive() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_leader_that_only_answers_pings_is_replaced() {
+pub fn a_leader_that_only_answers_pings_is_replaced() {
     simulate(async |nation, leader| {
         starve(nation).await;
         let before = term(nation);

@@ -24,9 +24,8 @@ mod connection;
 mod courier;
 mod event;
 mod link;
+pub mod scenarios;
 mod state;
-#[cfg(test)]
-mod tests;
 
 use std::fmt;
 use std::future::Future;

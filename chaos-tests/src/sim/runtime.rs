@@ -12,9 +12,8 @@
 mod executor;
 mod host;
 mod panics;
+pub mod scenarios;
 mod task;
-#[cfg(test)]
-mod tests;
 mod time;
 mod watch;
 

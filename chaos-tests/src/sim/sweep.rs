@@ -70,7 +70,7 @@ impl Totals {
 }
 
 /// Runs them all. `each` sees every report, in the order in which they are ready.
-pub fn sweep(sweep: &Sweep, each: impl Fn(&Report) + Sync) -> Totals {
+pub fn sweep(sweep: &Sweep, each: &(dyn Fn(&Report) + Sync)) -> Totals {
     let started = Instant::now();
     let next = AtomicU64::new(sweep.from);
     let stop = AtomicBool::new(false);

@@ -1,6 +1,9 @@
 //! What a loss of power takes from the disk's model, and what it leaves.
 
-use super::*;
+use std::ffi::OsStr;
+use std::time::SystemTime;
+
+use banyan_chaos_tests::lossy_fs::disk::{Disk, Maker, PowerCut, ROOT, Refusal};
 
 const MAKER: Maker = Maker {
     mode: 0o600,

@@ -1,7 +1,11 @@
 //! The checks must be able to fail: one history that keeps every promise, and the same one with one bug at a time.
 
-use super::*;
-use crate::registers::record::{Place, Write};
+use std::time::Duration;
+
+use banyan_chaos_tests::registers::check::{Finding, check, sessions};
+use banyan_chaos_tests::registers::record::{
+    Act, Answer, Level, Operation, Place, Read, Value, Write,
+};
 
 const WRITER: usize = 0;
 const OTHER_WRITER: usize = 1;

@@ -81,7 +81,7 @@ fn a_seed_in_a_sweep_is_the_same_as_alone() {
         stop_at_first: false,
     };
     let reports = std::sync::Mutex::new(Vec::new());
-    let totals = sweep(&plan, |report| {
+    let totals = sweep(&plan, &|report| {
         reports.lock().unwrap().push(report.clone());
     });
     assert_eq!(totals.seeds, 4);

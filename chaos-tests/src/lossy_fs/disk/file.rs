@@ -96,8 +96,7 @@ impl FileBody {
     }
 }
 
-#[cfg(test)]
-mod tests {
+pub(super) mod scenarios {
     use rand::{Rng as _, SeedableRng as _};
     use rand_chacha::ChaCha8Rng;
 
@@ -105,8 +104,7 @@ mod tests {
 
     /// Written over, cut, grown and synced in any order, a file falls back to exactly what it held at its last sync; if it only grew since, perhaps
     /// with part of that.
-    #[test]
-    fn a_file_falls_back_to_its_last_sync() {
+    pub fn a_file_falls_back_to_its_last_sync() {
         let mut rng = ChaCha8Rng::seed_from_u64(7);
         let (mut fell_back, mut torn) = (0, 0);
         for _ in 0..2_000 {

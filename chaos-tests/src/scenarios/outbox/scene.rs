@@ -3,8 +3,6 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use banyan_chaos_tests::harness::{self, CAUGHT_UP_WITHIN as WITHIN, Folder};
-use banyan_chaos_tests::process::SharedClock;
 use banyan_client::new_key;
 use banyan_drill::cluster::{LocalCluster, Options, wait_for};
 use banyan_drill::demo::days_ago;
@@ -12,6 +10,9 @@ use banyan_drill::load::commands;
 use banyan_drill::load::history::History;
 use banyan_drill::load::outbox::{Office, Paper};
 use banyan_wire::v1::{self, OutboxReason, OutboxState};
+
+use crate::harness::{self, CAUGHT_UP_WITHIN as WITHIN, Folder};
+use crate::process::SharedClock;
 
 pub(super) const LEADER: &str = "central-1";
 pub(super) const PROVINCE: &str = "nghe-an-1";
@@ -43,7 +44,11 @@ impl Scene {
         let clock = SharedClock::prepare(folder.path()).unwrap();
         let nodes = [LEADER, PROVINCE, NEIGHBOUR];
         let options = Options {
-            topology: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/outbox/topology.toml").into(),
+            topology: concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/src/scenarios/outbox/topology.toml"
+            )
+            .into(),
             particular: nodes.map(|it| (it.to_owned(), clock.particular())).into(),
             ..harness::cluster_options(folder.path())
         };

@@ -1,7 +1,8 @@
 //! What the simulated network keeps true.
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
-mod ordered;
-mod turmoil;
+pub mod ordered;
+pub mod turmoil;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -84,8 +85,7 @@ fn wild() -> Link {
     }
 }
 
-#[test]
-fn a_lane_keeps_its_order_and_lanes_overtake_each_other() {
+pub fn a_lane_keeps_its_order_and_lanes_overtake_each_other() {
     let mut overtaken = 0;
     for seed in 0..20 {
         overtaken += run(seed, async move {
@@ -109,8 +109,7 @@ fn a_lane_keeps_its_order_and_lanes_overtake_each_other() {
     assert!(overtaken > 100, "{overtaken}");
 }
 
-#[test]
-fn nobody_there_is_known_after_one_round_trip_and_a_cut_is_silent() {
+pub fn nobody_there_is_known_after_one_round_trip_and_a_cut_is_silent() {
     run(1, async {
         let net = Net::new(1, steady(MS * 5));
         for lane in [STREAM, CALLS] {
@@ -146,8 +145,7 @@ fn nobody_there_is_known_after_one_round_trip_and_a_cut_is_silent() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_cut_is_directed_and_catches_what_is_under_way() {
+pub fn a_cut_is_directed_and_catches_what_is_under_way() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS * 5)), Handled::default());
         let _hosts = [
@@ -185,8 +183,7 @@ fn a_cut_is_directed_and_catches_what_is_under_way() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_request_is_handled_although_its_caller_died() {
+pub fn a_request_is_handled_although_its_caller_died() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS * 5)), Handled::default());
         let _host = serve(&net, 2, "b", &handled, quick);
@@ -207,8 +204,7 @@ fn a_request_is_handled_although_its_caller_died() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_request_finds_the_process_that_serves_when_it_arrives() {
+pub fn a_request_finds_the_process_that_serves_when_it_arrives() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS * 5)), Handled::default());
         let old = serve(&net, 2, "old", &handled, quick);
@@ -233,8 +229,7 @@ fn a_request_finds_the_process_that_serves_when_it_arrives() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_process_that_dies_at_work_answers_nothing() {
+pub fn a_process_that_dies_at_work_answers_nothing() {
     run(1, async {
         let net = Net::new(1, steady(MS));
         let host = serve(&net, 2, "b", &Handled::default(), |_| MS * 10);
@@ -247,8 +242,7 @@ fn a_process_that_dies_at_work_answers_nothing() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_stopped_process_takes_requests_and_handles_them_when_it_goes_on() {
+pub fn a_stopped_process_takes_requests_and_handles_them_when_it_goes_on() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS)), Handled::default());
         let host = serve(&net, 2, "b", &handled, quick);
@@ -268,8 +262,7 @@ fn a_stopped_process_takes_requests_and_handles_them_when_it_goes_on() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_large_message_takes_time_and_holds_its_lane_alone() {
+pub fn a_large_message_takes_time_and_holds_its_lane_alone() {
     run(1, async {
         let link = Link {
             bytes_per_second: 1_000_000,
@@ -297,8 +290,7 @@ fn a_large_message_takes_time_and_holds_its_lane_alone() {
     .expect_no_panic();
 }
 
-#[test]
-fn no_message_takes_no_time_and_slow_links_have_their_own_delay() {
+pub fn no_message_takes_no_time_and_slow_links_have_their_own_delay() {
     run(1, async {
         let net = Net::new(1, steady(Duration::ZERO));
         let _host = serve(&net, 2, "b", &Handled::default(), |_| Duration::ZERO);
@@ -319,8 +311,7 @@ fn no_message_takes_no_time_and_slow_links_have_their_own_delay() {
     .expect_no_panic();
 }
 
-#[test]
-fn the_hook_sees_messages_both_ways() {
+pub fn the_hook_sees_messages_both_ways() {
     run(1, async {
         let net = Net::new(1, steady(MS * 5));
         let _host = serve(&net, 2, "b", &Handled::default(), |_| MS);

@@ -1,4 +1,5 @@
 //! What the simulated runtime keeps true.
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -50,13 +51,11 @@ async fn ticker(log: Log, name: &'static str) {
     }
 }
 
-#[test]
-fn the_runtime_conforms_to_openraft() {
+pub fn the_runtime_conforms_to_openraft() {
     Suite::<Simulated>::test_all();
 }
 
-#[test]
-fn a_killed_host_never_runs_again_and_its_destructors_ran_in_the_order_of_spawning() {
+pub fn a_killed_host_never_runs_again_and_its_destructors_ran_in_the_order_of_spawning() {
     let log = Log::default();
     let seen = log.clone();
     run(1, async move {
@@ -99,8 +98,7 @@ fn a_killed_host_never_runs_again_and_its_destructors_ran_in_the_order_of_spawni
     );
 }
 
-#[test]
-fn what_a_destructor_spawns_dies_with_its_host() {
+pub fn what_a_destructor_spawns_dies_with_its_host() {
     let log = Log::default();
     let seen = log.clone();
     run(1, async move {
@@ -125,8 +123,7 @@ fn what_a_destructor_spawns_dies_with_its_host() {
     assert_eq!(seen.take(), ["in Some(\"a\")"]);
 }
 
-#[test]
-fn a_host_is_killed_from_a_task_outside_while_its_tasks_spawn() {
+pub fn a_host_is_killed_from_a_task_outside_while_its_tasks_spawn() {
     let log = Log::default();
     let seen = log.clone();
     run(1, async move {
@@ -164,8 +161,7 @@ fn a_host_is_killed_from_a_task_outside_while_its_tasks_spawn() {
     assert_eq!(seen.take(), ["task 0", "task 1", "task 2"]);
 }
 
-#[test]
-fn a_host_that_kills_itself_is_a_fault_of_the_test() {
+pub fn a_host_that_kills_itself_is_a_fault_of_the_test() {
     let run = run(1, async {
         let host = Host::new("a");
         let own = host.clone();
@@ -181,8 +177,7 @@ fn a_host_that_kills_itself_is_a_fault_of_the_test() {
     );
 }
 
-#[test]
-fn a_paused_host_does_nothing_and_catches_up() {
+pub fn a_paused_host_does_nothing_and_catches_up() {
     let log = Log::default();
     run(1, async move {
         let host = Host::new("a");
@@ -239,8 +234,7 @@ fn a_paused_host_does_nothing_and_catches_up() {
     .expect_no_panic();
 }
 
-#[test]
-fn a_paused_host_can_be_killed() {
+pub fn a_paused_host_can_be_killed() {
     let log = Log::default();
     run(1, async move {
         let host = Host::new("a");
@@ -285,8 +279,7 @@ fn restless(seed: u64) -> (Vec<String>, Run<()>) {
     (seen.take(), run)
 }
 
-#[test]
-fn one_seed_gives_one_trace_on_any_thread() {
+pub fn one_seed_gives_one_trace_on_any_thread() {
     let (log, once) = restless(7);
     assert!(log.len() > 300 && once.trace.len() > 1000);
     let again = std::thread::spawn(|| restless(7)).join().unwrap();
@@ -297,8 +290,7 @@ fn one_seed_gives_one_trace_on_any_thread() {
     assert_ne!(log, other);
 }
 
-#[test]
-fn watchers_wake_in_the_order_in_which_they_began_to_wait() {
+pub fn watchers_wake_in_the_order_in_which_they_began_to_wait() {
     use openraft_rt::{Watch as _, WatchReceiver as _, WatchSender as _};
     let log = Log::default();
     let seen = log.clone();
@@ -320,9 +312,7 @@ fn watchers_wake_in_the_order_in_which_they_began_to_wait() {
     assert_eq!(seen.take(), expected);
 }
 
-#[test]
-#[should_panic(expected = "livelock")]
-fn a_run_that_never_lets_time_pass_is_ended() {
+pub fn a_run_that_never_lets_time_pass_is_ended() {
     let spin = std::future::poll_fn(|context| {
         context.waker().wake_by_ref();
         std::task::Poll::<()>::Pending
@@ -330,8 +320,7 @@ fn a_run_that_never_lets_time_pass_is_ended() {
     run(1, spin).expect_no_panic();
 }
 
-#[test]
-fn a_panic_is_recorded_with_its_host_and_does_not_end_the_run() {
+pub fn a_panic_is_recorded_with_its_host_and_does_not_end_the_run() {
     let run = run(1, async {
         let host = Host::new("unlucky");
         let handle = host.spawn(async {
@@ -353,8 +342,7 @@ fn a_panic_is_recorded_with_its_host_and_does_not_end_the_run() {
     assert!(std::panic::catch_unwind(|| run.expect_no_panic()).is_err());
 }
 
-#[test]
-fn panics_of_destructors_and_of_blocking_work_are_recorded() {
+pub fn panics_of_destructors_and_of_blocking_work_are_recorded() {
     for seed in 0..3 {
         let run = run(seed, async move {
             let host = Host::new("a");
@@ -377,8 +365,7 @@ fn panics_of_destructors_and_of_blocking_work_are_recorded() {
     }
 }
 
-#[test]
-fn a_run_that_cannot_go_on_names_the_panic_that_caused_it() {
+pub fn a_run_that_cannot_go_on_names_the_panic_that_caused_it() {
     let end = std::panic::catch_unwind(|| {
         drop(run(1, async {
             drop(Host::new("a").spawn(async { panic!("the cause") }));
@@ -399,8 +386,7 @@ fn a_run_that_cannot_go_on_names_the_panic_that_caused_it() {
     );
 }
 
-#[test]
-fn a_run_inside_a_run_is_refused_and_a_handle_kept_after_a_run_keeps_no_task() {
+pub fn a_run_inside_a_run_is_refused_and_a_handle_kept_after_a_run_keeps_no_task() {
     let log = Log::default();
     let kept = {
         let log = log.clone();

@@ -1,7 +1,10 @@
-//! Tests that no make target would run: those of targets with `test = false`, and doctests.
+//! Tests that no make target would run: those of targets with `test = false`, scenarios that no
+//! test calls, and doctests.
 
 use super::source::code_only;
 use super::{Fault, Tree};
+
+const SCENARIO_LIST: &str = "chaos-tests/tests/it/main.rs";
 
 pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
     let mut faults = Vec::new();
@@ -12,12 +15,32 @@ pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
             let rule = "has tests, but its target is not tested: set `test = true` in Cargo.toml";
             faults.push(Fault::of_file(path, rule));
         }
+        let list = tree.text(SCENARIO_LIST).unwrap_or_default();
+        for name in scenarios(path, &code).filter(|name| !list.contains(&format!(" {name},"))) {
+            let rule = format!("scenario {name} does not run: list it in {SCENARIO_LIST}");
+            faults.push(Fault::of_file(path, rule));
+        }
         for line in doctests(text) {
             let rule = "doctests do not run: mark the block `text`, or include a file of examples/";
             faults.push(Fault::at(path, line, rule));
         }
     }
     faults
+}
+
+/// The public functions without arguments in a `scenarios` module of the chaos tests' library.
+fn scenarios<'a>(path: &str, code: &'a str) -> impl Iterator<Item = &'a str> {
+    let module = match path.strip_prefix("chaos-tests/src/") {
+        Some(file) if file.contains("scenarios") => code,
+        Some(_) => code.split("mod scenarios {").nth(1).unwrap_or_default(),
+        None => "",
+    };
+    module.lines().map(str::trim_start).filter_map(|line| {
+        let plain = line.strip_prefix("pub fn ");
+        let signature = plain.or(line.strip_prefix("pub async fn "))?;
+        let (name, rest) = signature.split_once('(')?;
+        rest.starts_with(')').then_some(name)
+    })
 }
 
 /// Whether both `cargo test` and the Makefile leave out the target that a file belongs to.
@@ -106,6 +129,21 @@ mod tests {
         assert!(!is_refused(MANIFEST, makefile, "src/run.rs"));
         assert!(!is_refused(MANIFEST, makefile, "tests/it/a.rs"));
         assert!(is_refused(MANIFEST, makefile, "src/bin/y.rs"));
+    }
+
+    #[test]
+    fn a_scenario_must_be_listed() {
+        for (file, text) in [
+            ("chaos-tests/src/scenarios/a.rs", "pub async fn works() {}"),
+            (
+                "chaos-tests/src/a.rs",
+                "pub fn other() {}\nmod scenarios {\npub fn works() {}\n}",
+            ),
+        ] {
+            let faults = |list| check(&Tree::of(&[(file, text), (SCENARIO_LIST, list)]));
+            assert_eq!(faults("a { works_too, }").len(), 1, "{file}");
+            assert!(faults("a { works, }").is_empty(), "{file}");
+        }
     }
 
     #[test]

@@ -6,8 +6,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::*;
 
-#[test]
-fn answers_come_in_order_only_where_that_is_asked_for() {
+pub fn answers_come_in_order_only_where_that_is_asked_for() {
     /// The first request takes longest.
     fn backwards(request: u64) -> Duration {
         MS * (200 - 20 * u32::try_from(request).unwrap())
@@ -30,8 +29,7 @@ fn answers_come_in_order_only_where_that_is_asked_for() {
     }
 }
 
-#[test]
-fn a_lost_message_breaks_an_ordered_lane_from_there_on() {
+pub fn a_lost_message_breaks_an_ordered_lane_from_there_on() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS * 5)), Handled::default());
         let _host = serve(&net, 2, "b", &handled, quick);
@@ -165,8 +163,7 @@ async fn pipeline(seed: u64) -> (Net, usize) {
     (net, seen.len())
 }
 
-#[test]
-fn a_lossy_ordered_lane_never_skips_nor_reorders() {
+pub fn a_lossy_ordered_lane_never_skips_nor_reorders() {
     let mut generations = 0;
     for seed in 0..20 {
         let (net, count) = run(seed, pipeline(seed)).expect_no_panic();
@@ -177,8 +174,7 @@ fn a_lossy_ordered_lane_never_skips_nor_reorders() {
     assert!(generations > 200, "{generations}");
 }
 
-#[test]
-fn over_a_cut_link_no_notice_comes_and_giving_up_makes_a_new_connection() {
+pub fn over_a_cut_link_no_notice_comes_and_giving_up_makes_a_new_connection() {
     run(1, async {
         let (net, handled) = (Net::new(1, steady(MS)), Handled::default());
         let _host = serve(&net, 2, "b", &handled, quick);
@@ -197,8 +193,7 @@ fn over_a_cut_link_no_notice_comes_and_giving_up_makes_a_new_connection() {
     .expect_no_panic();
 }
 
-#[test]
-fn an_answer_that_never_comes_holds_back_later_ones_only_until_it_is_given_up() {
+pub fn an_answer_that_never_comes_holds_back_later_ones_only_until_it_is_given_up() {
     run(1, async {
         let net = Net::new(1, steady(MS));
         let stuck = |request| if request == 1 { SECOND * 60 } else { MS };
@@ -213,8 +208,7 @@ fn an_answer_that_never_comes_holds_back_later_ones_only_until_it_is_given_up() 
     .expect_no_panic();
 }
 
-#[test]
-fn a_caller_that_was_started_again_does_not_inherit_a_broken_connection() {
+pub fn a_caller_that_was_started_again_does_not_inherit_a_broken_connection() {
     run(1, async {
         let net = Net::new(1, steady(MS));
         let _host = serve(&net, 2, "b", &Handled::default(), quick);

@@ -71,8 +71,7 @@ fn turmoil(seed: u64) -> (Counters, Vec<Event>) {
     (counters, events)
 }
 
-#[test]
-fn one_seed_gives_the_same_events_and_every_message_meets_one_end() {
+pub fn one_seed_gives_the_same_events_and_every_message_meets_one_end() {
     for seed in 0..10 {
         let (counters, events) = turmoil(seed);
         assert_eq!((counters, &events), (turmoil(seed).0, &turmoil(seed).1));
