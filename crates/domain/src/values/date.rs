@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use time::{Date, Month};
+
 use crate::internal::{FaultReason, reasons};
 use crate::limits::{YEAR_MAX, YEAR_MIN};
 use crate::values::ids::Timestamp;
@@ -9,6 +11,8 @@ use crate::values::ids::Timestamp;
 /// Viet Nam keeps UTC+7 all year; legal days are counted there.
 const LOCAL_OFFSET_MS: i64 = 7 * 3_600 * 1_000;
 const DAY_MS: i64 = 86_400_000;
+/// The Julian day number of 1970-01-01.
+const EPOCH_DAY: i32 = 2_440_588;
 
 /// A day of the proleptic Gregorian calendar, years 1800 to 2399.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -307,52 +311,25 @@ fn year_in_range(year: u16) -> Result<(), FaultReason> {
     }
 }
 
-const fn is_leap(year: u16) -> bool {
-    (year.is_multiple_of(4) && !year.is_multiple_of(100)) || year.is_multiple_of(400)
+fn days_in_month(year: u16, month: u8) -> u8 {
+    Month::try_from(month).map_or(31, |month| month.length(year.into()))
 }
 
-const fn days_in_month(year: u16, month: u8) -> u8 {
-    match month {
-        2 if is_leap(year) => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    }
-}
-
-/// The day that lies `days` after 1970-01-01 (H. Hinnant, "chrono-compatible low-level date algorithms").
+/// The day that lies `days` after 1970-01-01.
 fn civil_from_days(days: i64) -> CalendarDate {
-    // 2399-12-31 and 1800-01-01 in days from the epoch.
-    let days = days.clamp(-62_091, 157_053);
-    let shifted = days + 719_468;
-    let era = shifted.div_euclid(146_097);
-    let day_of_era = shifted.rem_euclid(146_097);
-    let year_of_era =
-        (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let month_index = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month_index + 2) / 5 + 1;
-    let month = if month_index < 10 {
-        month_index + 3
-    } else {
-        month_index - 9
-    };
-    let year = year_of_era + era * 400 + i64::from(month <= 2);
-    CalendarDate {
-        year: year as u16,
-        month: month as u8,
-        day: day as u8,
-    }
+    // 1800-01-01 and 2399-12-31 in days from the epoch.
+    let days = days.clamp(-62_091, 157_053) as i32;
+    let date = Date::from_julian_day(EPOCH_DAY + days).expect("the day is clamped to the calendar");
+    let (year, month, day) = date.to_calendar_date();
+    CalendarDate::constant(year as u16, month.into(), day)
 }
 
 /// Days from 1970-01-01, the inverse of [`civil_from_days`].
 fn days_from_civil(date: CalendarDate) -> i64 {
-    let year = i64::from(date.year) - i64::from(date.month <= 2);
-    let month_index = (i64::from(date.month) + 9) % 12;
-    let day_of_year = (153 * month_index + 2) / 5 + i64::from(date.day) - 1;
-    let year_of_era = year.rem_euclid(400);
-    let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    year.div_euclid(400) * 146_097 + day_of_era - 719_468
+    let date = Month::try_from(date.month)
+        .and_then(|month| Date::from_calendar_date(date.year.into(), month, date.day))
+        .expect("a calendar date exists");
+    i64::from(date.to_julian_day() - EPOCH_DAY)
 }
 
 #[cfg(test)]
@@ -410,6 +387,25 @@ mod tests {
             CalendarDate::in_viet_nam(Timestamp(i64::MAX)).to_string(),
             "2399-12-31"
         );
+    }
+
+    #[test]
+    fn known_days_have_their_midnight_weekend_and_month_length() {
+        for (text, midnight_ms, is_weekend, month_days) in [
+            ("1800-01-01", -5_364_687_600_000, false, 31),
+            ("1900-02-28", -2_204_002_800_000, false, 28),
+            ("1969-12-31", -111_600_000, false, 31),
+            ("2000-02-29", 951_757_200_000, false, 29),
+            ("2025-07-05", 1_751_648_400_000, true, 31),
+            ("2100-02-28", 4_107_430_800_000, true, 28),
+            ("2399-12-31", 13_569_354_000_000, false, 31),
+        ] {
+            let (day, midnight) = (CalendarDate::parse(text).unwrap(), Timestamp(midnight_ms));
+            assert_eq!(day.midnight_in_viet_nam().0, midnight_ms, "{text}");
+            assert_eq!(CalendarDate::in_viet_nam(midnight), day, "{text}");
+            assert_eq!(day.is_weekend(), is_weekend, "{text}");
+            assert_eq!(days_in_month(day.year, day.month), month_days, "{text}");
+        }
     }
 
     #[test]
