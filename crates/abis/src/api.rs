@@ -4,6 +4,7 @@ mod encounters;
 mod matching;
 mod request;
 
+use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
 use crate::database::Database;
@@ -62,10 +63,9 @@ pub(crate) fn route(method: &str, path: &str) -> Option<Route> {
             let matches = verb == method
                 && pattern.split('/').count() == segments.clone().count()
                 && pairs().all(|(expected, found)| expected == "*" || expected == found);
-            // Clients escape no other character that an id may contain.
             let ids = pairs()
-                .filter(|it| it.0 == "*")
-                .map(|it| it.1.replace("%3A", ":").replace("%7E", "~"));
+                .filter(|(expected, _)| *expected == "*")
+                .map(|(_, id)| percent_decode_str(id).decode_utf8_lossy().into_owned());
             matches.then(|| Route {
                 operation,
                 handler,

@@ -3,6 +3,7 @@
 use std::pin::Pin;
 
 use banyan_service::operation::Row;
+use percent_encoding::percent_decode_str;
 
 use crate::reply::Reply;
 use crate::request::Request;
@@ -67,10 +68,8 @@ fn capture(pattern: &str, path: &str) -> Option<Parameters> {
     for expected in pattern.split('/') {
         let segment = segments.next()?;
         if let Some(name) = expected.strip_prefix('{').filter(|_| !segment.is_empty()) {
-            // Unlike in a query, these two characters stand for themselves.
-            let value = segment.replace('+', "%2B").replace('&', "%26");
-            let pair = format!("{}={value}", name.trim_end_matches('}'));
-            found.extend(form_urlencoded::parse(pair.as_bytes()).into_owned());
+            let value = percent_decode_str(segment).decode_utf8_lossy();
+            found.push((name.trim_end_matches('}').to_owned(), value.into_owned()));
         } else if expected != segment {
             return None;
         }
