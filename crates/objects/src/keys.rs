@@ -164,14 +164,9 @@ impl Key {
         format!("{:016x}", u64::from_be_bytes(self.id))
     }
 
-    fn parse(hex: &str) -> Option<Self> {
-        if hex.len() != 2 * KEY_BYTES || !hex.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            return None;
-        }
+    fn parse(text: &str) -> Option<Self> {
         let mut secret = [0; KEY_BYTES];
-        for (index, byte) in secret.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(&hex[2 * index..][..2], 16).ok()?;
-        }
+        hex::decode_to_slice(text, &mut secret).ok()?;
         let mac = hmac::Key::new(hmac::HMAC_SHA256, &secret);
         let id = *hmac::sign(&mac, b"banyan object key id")
             .as_ref()
