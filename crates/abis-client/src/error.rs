@@ -17,6 +17,9 @@ pub enum SetupError {
         /// What is wrong with it.
         cause: String,
     },
+    /// A PEM file is unreadable or malformed.
+    #[error(transparent)]
+    Pem(#[from] banyan_io::pem::FileError),
     /// The certificates, key and revocation lists do not fit together.
     #[error("cannot set up TLS: {0}")]
     Tls(String),

@@ -10,7 +10,6 @@ mod client;
 mod error;
 mod evidence;
 mod options;
-pub mod pem;
 mod sample;
 mod transport;
 

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_io::https;
+use banyan_io::{https, pem};
 use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use rustls::ClientConfig;
 use rustls::client::WebPkiServerVerifier;
 
-use crate::{SetupError, pem};
+use crate::SetupError;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Shorter than servers' idle timeouts, so that a request does not race with a close.

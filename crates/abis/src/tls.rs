@@ -8,8 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use banyan_abis_client::{SetupError, pem};
+use banyan_abis_client::SetupError;
 use banyan_io::blocking::Resource;
+use banyan_io::pem;
 use banyan_wire::identity::{Identity, PermittedRole, Subject};
 use rustls::ServerConfig;
 use rustls::crypto::ring::default_provider;

@@ -10,6 +10,8 @@ pub mod durable;
 pub mod https;
 #[cfg(feature = "blocking")]
 pub mod output;
+#[cfg(feature = "pem")]
+pub mod pem;
 #[cfg(feature = "pkcs11")]
 pub mod pkcs11;
 #[cfg(feature = "revocation")]

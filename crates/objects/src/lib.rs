@@ -29,6 +29,5 @@ pub mod internal {
     pub use crate::error::UNKNOWN_KEY;
     pub use crate::keys::{key_ids, stored_size};
     pub use crate::objects::{Fallback, exclude, keys_of, open_objects, set_fallback, stores_of};
-    pub use crate::s3::read_roots;
     pub use crate::store::{location_of, open_store, parse_prefix};
 }

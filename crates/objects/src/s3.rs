@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{fmt, fs};
 
 use banyan_io::blocking::Resource;
-use banyan_io::https;
+use banyan_io::{https, pem};
 use futures::future::BoxFuture;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential, Checksum};
 use object_store::client::{
@@ -16,7 +16,6 @@ use object_store::client::{
 use object_store::{BackoffConfig, ClientOptions, CredentialProvider, RetryConfig};
 use reqwest::Url;
 use rustls::RootCertStore;
-use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 
 use crate::name::is_segment;
 
@@ -193,33 +192,13 @@ fn value<'a>(text: &'a str, key: &str) -> Option<&'a str> {
     (valid && matching.next().is_none()).then_some(value)
 }
 
-/// Reads the CA certificates in a PEM file.
-#[expect(
-    clippy::disallowed_methods,
-    reason = "runs at the start, or on a `Resource`"
-)]
-pub fn read_roots(file: &Path) -> Result<RootCertStore, String> {
-    let invalid = |cause: &dyn fmt::Display| format!("cannot use {}: {cause}", file.display());
-    let pem = fs::read(file).map_err(|it| invalid(&it))?;
-    let pem = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&pem);
-    let mut roots = RootCertStore::empty();
-    for certificate in CertificateDer::pem_slice_iter(pem) {
-        let certificate = certificate.map_err(|it| invalid(&it))?;
-        roots.add(certificate).map_err(|it| invalid(&it))?;
-    }
-    match roots.is_empty() {
-        true => Err(invalid(&"it has no PEM certificate")),
-        false => Ok(roots),
-    }
-}
-
 #[expect(
     clippy::disallowed_methods,
     reason = "runs at the start, or on a `Resource`"
 )]
 fn client(endpoint: &Url, ca_file: Option<&Path>) -> Result<reqwest::Client, String> {
     let roots = match (ca_file, endpoint.scheme()) {
-        (Some(file), _) => read_roots(file)?,
+        (Some(file), _) => pem::roots(file).map_err(|error| error.to_string())?,
         (None, "https") => https::system_roots(),
         (None, _) => RootCertStore::empty(),
     };

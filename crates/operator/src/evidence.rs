@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use banyan_wire::identity::{Identity, Subject};
 use rcgen::{KeyPair, SigningKey as _};
-use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use time::OffsetDateTime;
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
@@ -126,12 +125,9 @@ pub fn verify(
 
 /// Returns at least one certificate.
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, EvidenceError> {
-    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
-    all.ok()
-        .filter(|all| !all.is_empty())
-        .ok_or_else(|| EvidenceError::Pem {
-            path: path.to_owned(),
-        })
+    banyan_io::pem::parse(&read(path)?).map_err(|_| EvidenceError::Pem {
+        path: path.to_owned(),
+    })
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, EvidenceError> {

@@ -127,12 +127,6 @@ impl PemFiles {
         let bytes = self
             .bytes(path)
             .map_err(|kind| unreadable(pem::Error::Io(kind.into())))?;
-        let items: Vec<T> = T::pem_slice_iter(bytes)
-            .collect::<Result<_, _>>()
-            .map_err(unreadable)?;
-        if items.is_empty() {
-            return Err(unreadable(pem::Error::NoItemsFound));
-        }
-        Ok(items)
+        banyan_io::pem::parse(bytes).map_err(unreadable)
     }
 }

@@ -38,7 +38,7 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
     }
     if let Some(backup) = &config.backup
         && !backup.target.ca_file.is_empty()
-        && let Err(cause) = banyan_objects::internal::read_roots(backup.target.ca_file.as_ref())
+        && let Err(cause) = banyan_io::pem::roots(backup.target.ca_file.as_ref())
     {
         report.faults.push(format!("backup.ca_file: {cause}"));
     }
