@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use toml::{Table, Value};
 
 use super::ContextFault;
@@ -275,15 +277,10 @@ pub(crate) fn read_bounded(path: &Path) -> std::io::Result<Vec<u8>> {
 }
 
 pub(super) fn holds_pem(bytes: &[u8], key: &str) -> bool {
-    let Ok(text) = std::str::from_utf8(bytes) else {
-        return false;
-    };
-    let label = if key == "key" {
-        "PRIVATE KEY-----"
-    } else {
-        "BEGIN CERTIFICATE-----"
-    };
-    text.contains("-----BEGIN ") && text.contains(label)
+    match key {
+        "key" => PrivateKeyDer::from_pem_slice(bytes).is_ok(),
+        _ => CertificateDer::from_pem_slice(bytes).is_ok(),
+    }
 }
 
 pub(super) fn not_pem(key: &str) -> String {
