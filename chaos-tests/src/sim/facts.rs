@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-use banyan_consensus::internal::propose_facts;
 use banyan_wire::internal_v1::{ClusterFacts, MemberSite};
 use banyan_wire::v1::BackupTarget;
 use rand::Rng as _;
@@ -29,6 +28,6 @@ pub(super) fn propose(nation: &Nation, rng: &mut ChaCha8Rng) {
         }),
     };
     leader.spawn(async move {
-        let _ = propose_facts(&registry, update, Duration::from_secs(2)).await;
+        let _ = registry.propose_facts(update, Duration::from_secs(2)).await;
     });
 }

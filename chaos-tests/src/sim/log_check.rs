@@ -3,10 +3,7 @@
 
 use std::{future::ready, sync::Arc, time::Duration};
 
-use banyan_consensus::{
-    Member,
-    internal::{Witnesses, has_quorum, witness_of},
-};
+use banyan_consensus::{Member, internal::Witnesses};
 use banyan_wire::internal_v1::{HashEntryReply, HashEntryRequest};
 use openraft_rt::AsyncRuntime as _;
 
@@ -32,12 +29,12 @@ async fn run(nation: Nation, node: Arc<Node>) {
     };
     let probe = |rival: Member| {
         let rival = reach(rival).and_then(|it| it.registry());
-        ready(rival.is_some_and(|it| has_quorum(&it)))
+        ready(rival.is_some_and(|it| it.has_quorum()))
     };
     let read = |index| Ok(node.machine.log(|log| log.entry(index).cloned()));
     let own = |request| ready(Ok(hash_own(&node, request).unwrap_or_default()));
     let ask = |leader, request| ready(Ok(reach(leader).and_then(|it| hash_entry(&it, request))));
-    let mut witnesses = Witnesses::new(witness_of(&registry.status()));
+    let mut witnesses = Witnesses::new(registry.status().witness());
     loop {
         Simulated::sleep(PERIOD).await;
         rollbacks.check_rival(&registry, probe).await;
@@ -45,7 +42,7 @@ async fn run(nation: Nation, node: Arc<Node>) {
             return node.stop_diverged("a rival leader revealed a fork");
         }
         let compare = |witness| rollbacks.check_witness(&registry, witness, read, own, ask);
-        let next = witness_of(&registry.status());
+        let next = registry.status().witness();
         let _infallible = witnesses.check(next, compare).await;
         if rollbacks.must_stop() {
             return node.stop_diverged("an entry's content revealed a fork");

@@ -311,11 +311,11 @@ impl Client {
     async fn get(&self, path: &[&str]) -> Result<Reply, Error> {
         self.0.send(Method::GET, path, &[], None).await
     }
-}
 
-/// Returns the normalised URL of a client's ABIS.
-pub fn url_of(client: &Client) -> &str {
-    client.0.base.as_str()
+    /// Returns the normalised URL of the ABIS.
+    pub fn url(&self) -> &str {
+        self.0.base.as_str()
+    }
 }
 
 /// Returns the portraits or the fingerprints, if there are any.

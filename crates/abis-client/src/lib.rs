@@ -22,6 +22,5 @@ pub use sample::{Ids, Kind, Sample, check_id};
 /// Items for Banyan's own crates, outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::client::url_of;
     pub use crate::transport::CALLS_MAX;
 }

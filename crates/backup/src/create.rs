@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_storage::internal::scrub_new_files;
 use banyan_storage::{Checkpoint, CheckpointFile};
 use banyan_wire::backup::RestoredState;
 use banyan_wire::json::timestamp;
@@ -147,7 +146,7 @@ impl Upload<'_> {
         let complete = files.iter().zip(&lacking).filter(|it| it.1.is_empty());
         let known = &BTreeSet::from_iter(complete.map(|it| it.0.blake3)) & &checked;
         let held = checkpoint.clone();
-        let scrubbed = tokio::task::spawn_blocking(move || scrub_new_files(&held, &known));
+        let scrubbed = tokio::task::spawn_blocking(move || held.scrub_new_files(&known));
         scrubbed.await.map_err(local)?.map_err(local)?;
         let mut bytes = 0;
         for (number, lacking) in lacking.iter().enumerate().filter(|it| !it.1.is_empty()) {

@@ -54,9 +54,7 @@ pub use settings::{Schedule, Settings};
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::agent::images::{image_fallback, image_progress, report_losses, restore_images};
-    pub use crate::agent::survey::lag_limit;
-    pub use crate::agent::target::{Opened, open_for_probe, stored_target, target_in_use};
+    pub use crate::agent::target::Opened;
     pub use crate::refill::is_in_production;
     pub use crate::rotation::Rotation;
     pub use crate::succession::disks::DiskSource;

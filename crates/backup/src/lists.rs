@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::Timestamp;
 use banyan_domain::cards::CardView as _;
 use banyan_domain::internal::image_cutoff;
-use banyan_storage::internal::{captured_from, expired_since};
 use serde::{Deserialize, Serialize};
 
 use crate::create::Upload;
@@ -59,7 +58,10 @@ impl Upload<'_> {
             .previous
             .filter(|it| it.history == manifest.history && trusts_lists);
         if let Some(base) = base {
-            let captured = captured_from(&self.replica.view()?, base.checkpoint.index + 1);
+            let captured = self
+                .replica
+                .view()?
+                .captured_from(base.checkpoint.index + 1);
             changed.extend(captured.map_err(local)?.into_iter().map(Page::of_card));
         }
         changed.extend(self.suspect.iter().filter_map(|it| Page::of_name(it)));
@@ -168,7 +170,7 @@ impl Upload<'_> {
     async fn delete_expired(&self) -> Result<(BTreeSet<Page>, Timestamp)> {
         let earlier = Timestamp(self.previous.map_or(0, |it| it.image_cutoff_ms));
         let view = self.replica.view()?;
-        let files = expired_since(&view, earlier).map_err(local)?;
+        let files = view.expired_since(earlier).map_err(local)?;
         let cutoff = image_cutoff(&view).map_err(local)?;
         drop(view);
         for id in &files {

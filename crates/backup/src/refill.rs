@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_objects::internal::stores_of;
 use banyan_objects::{Error, Objects, Store};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
@@ -64,7 +63,7 @@ impl Repository {
 async fn count_copies(store: &Objects, names: &[String]) -> Result<BTreeMap<String, usize>> {
     let directories = names.iter().filter_map(|it| Some(it.rsplit_once('/')?.0));
     let directories = BTreeSet::from_iter(directories);
-    let (mut copies, mut causes, sites) = (BTreeMap::new(), Vec::new(), stores_of(store));
+    let (mut copies, mut causes, sites) = (BTreeMap::new(), Vec::new(), store.stores());
     for (site, store) in &sites {
         for directory in &directories {
             match store.list(directory).await {
@@ -92,7 +91,7 @@ pub async fn is_in_production(store: &Store) -> std::result::Result<bool, Error>
 
 /// Marks an empty image store as a test copy's, and refuses one that holds anything else.
 pub(crate) async fn claim_for_test(store: &Objects, dry_run: bool) -> Result<()> {
-    let sites = stores_of(store);
+    let sites = store.stores();
     for (site, store) in &sites {
         let mut is_used = false;
         if store.get(TEST_MARKER).await.is_err() {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_io::blocking::Resource;
-use banyan_objects::internal::{UNKNOWN_KEY, open_store};
+use banyan_objects::internal::UNKNOWN_KEY;
 use banyan_objects::{Error, Keys, Location, Store};
 use banyan_wire::v1::BackupTarget;
 use serde::de::DeserializeOwned;
@@ -48,7 +48,8 @@ impl Repository {
         let keys = Keys::load(key_file).map_err(|error| BackupError::Invalid(error.to_string()))?;
         let (location, prefix) = locate(&target)?;
         let ca_file = Some(Path::new(&target.ca_file)).filter(|_| !target.ca_file.is_empty());
-        let store = open_store(location, prefix, keys, ca_file).map_err(BackupError::Invalid)?;
+        let store =
+            Store::open_trusting(location, prefix, keys, ca_file).map_err(BackupError::Invalid)?;
         Ok(Self {
             target,
             store: Arc::new(store),

@@ -11,7 +11,7 @@ use banyan_consensus::network::Probed;
 use banyan_consensus::{Clock as _, Member, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
-use banyan_storage::internal::{mark_resumable, replaced_in, resume_staging, suspend_staging};
+use banyan_storage::internal::mark_resumable;
 use banyan_storage::outbox::is_open;
 use banyan_storage::{
     FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores, timeline_of,
@@ -118,7 +118,7 @@ impl Repository {
         };
         let built = Box::pin(restore.build(nodes, &stagings, (&bases, &work))).await;
         if let Err(BackupError::Unavailable(cause)) = &built {
-            let kept = stagings.into_iter().map(suspend_staging).filter(|it| *it);
+            let kept = stagings.into_iter().map(Staging::suspend).filter(|it| *it);
             return Err(BackupError::Unavailable(match kept.count() {
                 0 => cause.clone(),
                 _ => format!("{cause}; run the same command again to resume"),
@@ -316,7 +316,7 @@ impl Destination {
 
     fn stage(&self, options: &RestoreOptions, work: &str) -> Result<Staging> {
         let cluster = &self.identity.cluster;
-        let staging = resume_staging(&self.directory, work);
+        let staging = Staging::resume(&self.directory, work);
         let staging = staging.map_err(|error| BackupError::Invalid(chain(&error)))?;
         let cause = match &options.confirm {
             Some(name) if name != cluster => {
@@ -336,7 +336,7 @@ impl Destination {
 fn replaced(nodes: &[Destination], stagings: &[Staging], history: History) -> Vec<DiskSource> {
     let mut sources = Vec::from_iter(nodes.iter().map(Destination::as_source));
     for (node, staging) in nodes.iter().zip(stagings) {
-        let mut earlier = replaced_in(staging);
+        let mut earlier = staging.replaced();
         earlier.retain(|it| {
             timeline_of(it)
                 .read()

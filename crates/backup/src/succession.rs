@@ -16,8 +16,8 @@ pub(crate) mod take_over;
 use std::collections::BTreeMap;
 
 use banyan_consensus::{Clock as _, SystemClock};
+use banyan_domain::cards::CardId;
 use banyan_domain::{FeatureLevel, Timestamp, ViewFault};
-use banyan_storage::internal::{unreserved, visit_audit};
 use banyan_storage::{ReadView, Series};
 use banyan_wire::backup::RestoredState;
 use banyan_wire::internal_v1::succession::Skip;
@@ -96,7 +96,7 @@ impl Succession {
         later: &ReadView,
         relation: Relation,
     ) -> std::result::Result<(), ViewFault> {
-        let (found, _) = unreserved(own, later)?;
+        let (found, _) = own.unreserved(later)?;
         self.pins.extend(found.pins);
         for it in found.prints {
             let used = self.prints.entry(it.card).or_default();
@@ -127,7 +127,7 @@ impl Succession {
 
     fn count(&mut self, later: &ReadView, from: u64) -> std::result::Result<(), ViewFault> {
         let (counted, mut writes) = (self.counted, BTreeMap::new());
-        visit_audit(later, from, |record| {
+        later.visit_audit(from, |record| {
             if is_write(record) {
                 let name = record.command.label();
                 *writes.entry(name.to_owned()).or_default() += 1;
@@ -210,7 +210,7 @@ impl Succession {
         self.report.reserved_pins = self.pins.len() as u64;
         let mut prints = Vec::new();
         for (card, used) in std::mem::take(&mut self.prints) {
-            let known = banyan_storage::internal::serials_used(&before, card).map_err(local)?;
+            let known = before.serials_used(CardId(card)).map_err(local)?;
             self.report.reserved_serials += used.saturating_sub(known);
             prints.push(wire::succession::Prints { card, used });
         }

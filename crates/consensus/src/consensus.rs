@@ -198,12 +198,10 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             log_policy,
             preference,
             // A node that cannot apply entries must not lead.
-            busy_for: Arc::new(
-                move || match banyan_storage::internal::apply_stall(&fault) {
-                    Some(_) => Duration::MAX,
-                    None => written.busy_for(),
-                },
-            ),
+            busy_for: Arc::new(move || match fault.apply_stall() {
+                Some(_) => Duration::MAX,
+                None => written.busy_for(),
+            }),
             clock,
             clock_offset_max,
         };
@@ -450,7 +448,9 @@ where
             && is_province(metrics.membership_config.membership(), metrics.id)
     }
 
-    pub(crate) fn member(&self, node: NodeId) -> Option<Member> {
+    /// One member, without copying the others.
+    #[must_use]
+    pub fn member(&self, node: NodeId) -> Option<Member> {
         let metrics = self.inner.raft.server_metrics();
         let metrics = metrics.borrow_watched();
         metrics.membership_config.get_node(&node.get()).cloned()

@@ -73,12 +73,9 @@ pub use writes::retry_hint::RetryHint;
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::cluster::facts::{facts, member, propose_facts, record_facts, stored_facts};
-    pub use crate::cluster::log_check::{Witnesses, has_quorum, witness_of};
+    pub use crate::cluster::facts::stored_facts;
+    pub use crate::cluster::log_check::Witnesses;
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
-    pub use crate::leader::auto_transfer::avoid_leaders;
-    pub use crate::network::link_probes::exchange;
-    pub use crate::network::relays::{delegate, propose_entry, relay};
     pub use crate::refill::{committed, fetch_replacement, install_replacement};
     pub use crate::succession::{append_recovery, copy_state, first_entry, install_recovery};
 }

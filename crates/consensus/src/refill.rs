@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::{NodeId, Position};
-use banyan_storage::internal::{replacement, state_damage};
+use banyan_storage::internal::replacement;
 use banyan_storage::{CheckpointManifest, InstallError, LogStore, Stores, VerifiedCheckpoint};
 use banyan_wire::internal_v1::{
     self as wire, replicas_client::ReplicasClient, snapshot_frame::Kind,
@@ -126,7 +126,10 @@ pub(crate) async fn install(
 
 /// Applies the committed entries to a damaged state, up to the first that needs the damaged part.
 pub(crate) async fn apply_what_is_readable(stores: &Stores) {
-    let end = state_damage(&stores.fault()).and_then(|_| committed(&stores.log).ok());
+    let end = stores
+        .fault()
+        .state_damage()
+        .and_then(|_| committed(&stores.log).ok());
     let first = stores.state.applied().map_or(0, |it| it.position.index + 1);
     for index in end.into_iter().flat_map(|end| first..=end) {
         let records = stores.log.read(index..index + 1, 1).unwrap_or_default();

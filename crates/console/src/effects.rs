@@ -6,7 +6,6 @@ mod siblings;
 use std::time::Duration;
 
 use banyan_domain::FindingCode;
-use banyan_service::internal::is_relaying;
 use banyan_wire::command::fingerprint;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 use maud::{Markup, html};
@@ -113,7 +112,7 @@ pub(crate) async fn submit(
     if may_queue {
         // Without a leader, the command is queued on the strength of this node's copy.
         try_to_catch_up(page).await;
-    } else if !is_relaying(page.service()) {
+    } else if !page.service().is_relaying() {
         page.call(latest()).await?;
     }
     let now = page.dry_run(key, command.clone()).await?;
@@ -150,7 +149,7 @@ fn latest() -> v1::GetUnitsRequest {
 
 /// Waits briefly for this node to apply every acknowledged write.
 pub(crate) async fn try_to_catch_up(page: &Page) {
-    if !is_relaying(page.service()) && !page.service().is_cut_off() {
+    if !page.service().is_relaying() && !page.service().is_cut_off() {
         let _ = page.call_within(LEADER_WAIT, latest()).await;
     }
 }

@@ -85,7 +85,7 @@ fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
             @if let Some(stale) = stale {
                 .notice.warn role="status" {
                     (stale)
-                    @if writes && banyan_service::internal::is_relaying(page.service()) { br; (page.t("outbox.relayed")) }
+                    @if writes && page.service().is_relaying() { br; (page.t("outbox.relayed")) }
                 }
             }
         }

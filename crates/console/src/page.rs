@@ -14,7 +14,7 @@ use banyan_domain::policy::Denial;
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
 };
-use banyan_service::internal::{AsRelatives, CONSOLE_PURPOSE, is_relaying};
+use banyan_service::internal::{AsRelatives, CONSOLE_PURPOSE};
 use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::{Authenticated, Service};
@@ -334,7 +334,7 @@ impl Page {
     }
 
     pub(crate) async fn catch_up(&self, token: Bytes) {
-        if is_relaying(self.service()) {
+        if self.service().is_relaying() {
             return;
         }
         let level = Some(v1::consistency::Level::Session(v1::Session { token }));

@@ -2,7 +2,6 @@
 
 use banyan_domain::internal::{NamedPlace, PlaceOf};
 use banyan_domain::{AreaCode, CalendarDate};
-use banyan_service::internal::place_date;
 use banyan_wire::person::{date_from_wire, place_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -40,7 +39,7 @@ impl Page {
         place: Option<&v1::Place>,
     ) -> String {
         let parsed = place.and_then(|it| place_from_wire(it, "").ok());
-        match parsed.map_or(Ok(None), |it| place_date(self.service(), person, of, &it)) {
+        match parsed.map_or(Ok(None), |it| self.service().place_date(person, of, &it)) {
             Ok(day) => self.place_on(place, day),
             Err(detail) => self.error_text(&detail),
         }
@@ -86,7 +85,7 @@ impl Page {
         read: impl FnOnce(NamedPlace<'_>) -> T,
     ) -> Result<T, ErrorDetail> {
         let place = place_from_wire(place, "").unwrap_or_default();
-        let day = place_date(self.service(), person, of, &place)?;
+        let day = self.service().place_date(person, of, &place)?;
         Ok(read(NamedPlace::of(
             self.service().units()?.list(),
             &place,

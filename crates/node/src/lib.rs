@@ -23,5 +23,5 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 #[doc(hidden)]
 pub mod internal {
     pub use crate::node::examining::verify;
-    pub use crate::node::recovering::{RecoveryOptions, recover};
+    pub use crate::node::recovering::RecoveryOptions;
 }

@@ -105,7 +105,7 @@ fn recover(
             discard_later: arguments.discard_later,
             dry_run: arguments.confirm.is_none(),
         };
-        let (begin, report) = banyan_node::internal::recover(survivor, &lost, &options)?;
+        let (begin, report) = survivor.recover(&lost, &options)?;
         (begun_at, state) = ((!options.dry_run).then_some(begin.index), Some(report));
     }
     let voters: BTreeSet<&String> = remains

@@ -133,18 +133,18 @@ impl Keys {
         data.truncate(length);
         Ok(data)
     }
+
+    /// Names all keys without revealing them, the current one first.
+    #[must_use]
+    pub fn ids(&self) -> Vec<String> {
+        self.0.iter().map(Key::name).collect()
+    }
 }
 
 /// The size of an object that holds `data_bytes`.
 #[must_use]
 pub fn stored_size(data_bytes: u64) -> u64 {
     data_bytes + (HEADER_BYTES + AES_256_GCM.tag_len()) as u64
-}
-
-/// Names all keys without revealing them, the current one first.
-#[must_use]
-pub fn key_ids(keys: &Keys) -> Vec<String> {
-    keys.0.iter().map(Key::name).collect()
 }
 
 impl fmt::Debug for Keys {

@@ -27,7 +27,7 @@ pub use store::Store;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::error::UNKNOWN_KEY;
-    pub use crate::keys::{key_ids, stored_size};
-    pub use crate::objects::{Fallback, exclude, keys_of, open_objects, set_fallback, stores_of};
-    pub use crate::store::{location_of, open_store, parse_prefix};
+    pub use crate::keys::stored_size;
+    pub use crate::objects::Fallback;
+    pub use crate::store::parse_prefix;
 }

@@ -49,7 +49,8 @@ impl Objects {
         Self::open_trusting(configs, keys, &BTreeMap::new())
     }
 
-    fn open_trusting(
+    /// As [`Self::open`]. The sites named in `ca_files` trust those CAs instead of the system's.
+    pub fn open_trusting(
         configs: &[SiteConfig],
         keys: Keys,
         ca_files: &BTreeMap<String, PathBuf>,
@@ -237,6 +238,32 @@ impl Objects {
         })
         .await
     }
+
+    /// Stores no new copies at a site while a cause is given. Its copies can still be read.
+    pub fn exclude(&self, site: &str, cause: Option<String>) {
+        if let Some(site) = self.sites.iter().find(|it| it.name == site) {
+            site.state().excluded = cause;
+        }
+    }
+
+    /// The keys in use.
+    #[must_use]
+    pub const fn keys(&self) -> &Keys {
+        &self.keys
+    }
+
+    /// Sets where reads and repairs find an object of which no site returns a good copy.
+    pub fn set_fallback(&self, fallback: Fallback) {
+        let _ = self.fallback.set(fallback);
+    }
+
+    /// Each site by itself, with its name, in order of preference.
+    #[must_use]
+    pub fn stores(&self) -> Vec<(String, Store)> {
+        let store = |site| Store::at(Arc::clone(site), String::new(), self.keys.clone());
+        let sites = self.sites.iter();
+        sites.map(|site| (site.name.clone(), store(site))).collect()
+    }
 }
 
 impl fmt::Debug for Objects {
@@ -244,39 +271,4 @@ impl fmt::Debug for Objects {
         let sites: Vec<_> = self.sites.iter().map(|site| &site.name).collect();
         formatter.debug_tuple("Objects").field(&sites).finish()
     }
-}
-
-/// Each site by itself, with its name, in order of preference.
-#[must_use]
-pub fn stores_of(objects: &Objects) -> Vec<(String, Store)> {
-    let store = |site| Store::at(Arc::clone(site), String::new(), objects.keys.clone());
-    let sites = objects.sites.iter();
-    sites.map(|site| (site.name.clone(), store(site))).collect()
-}
-
-/// The keys in use.
-#[must_use]
-pub const fn keys_of(objects: &Objects) -> &Keys {
-    &objects.keys
-}
-
-/// Stores no new copies at a site while a cause is given. Its copies can still be read.
-pub fn exclude(objects: &Objects, site: &str, cause: Option<String>) {
-    if let Some(site) = objects.sites.iter().find(|it| it.name == site) {
-        site.state().excluded = cause;
-    }
-}
-
-/// As [`Objects::open`]. The sites named in `ca_files` trust those CAs instead of the system's.
-pub fn open_objects(
-    configs: &[SiteConfig],
-    keys: Keys,
-    ca_files: &BTreeMap<String, PathBuf>,
-) -> Result<Objects, OpenError> {
-    Objects::open_trusting(configs, keys, ca_files)
-}
-
-/// Sets where reads and repairs find an object of which no site returns a good copy.
-pub fn set_fallback(objects: &Objects, fallback: Fallback) {
-    let _ = objects.fallback.set(fallback);
 }

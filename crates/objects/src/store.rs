@@ -25,7 +25,28 @@ pub struct Store {
 impl Store {
     /// Configures a store below `prefix`, which may be empty. The location need not be reachable.
     pub fn open(location: Location, prefix: &str, keys: Keys) -> Result<Self, String> {
-        open_store(location, prefix, keys, None)
+        Self::open_trusting(location, prefix, keys, None)
+    }
+
+    /// As [`Self::open`]. An S3 endpoint is verified against `ca_file`, if given.
+    pub fn open_trusting(
+        location: Location,
+        prefix: &str,
+        keys: Keys,
+        ca_file: Option<&std::path::Path>,
+    ) -> Result<Self, String> {
+        let retries = match location {
+            Location::S3 { .. } => s3::PATIENCE,
+            Location::Directory(_) => Duration::ZERO,
+        };
+        let (site, is_patient) = (String::new(), true);
+        let options = s3::Options {
+            ca_file,
+            is_patient,
+        };
+        let mut site = Site::open(&SiteConfig { site, location }, options)?;
+        site.timeout = REQUEST_TIMEOUT + retries;
+        Ok(Self::at(Arc::new(site), parse_prefix(prefix)?, keys))
     }
 
     pub(crate) const fn at(site: Arc<Site>, prefix: String, keys: Keys) -> Self {
@@ -116,27 +137,13 @@ impl Store {
     fn path(&self, name: &str) -> Result<Path, Error> {
         Ok(format!("{}{}", self.prefix, parse_name(name)?).into())
     }
-}
 
-/// As [`Store::open`]. An S3 endpoint is verified against `ca_file`, if given.
-pub fn open_store(
-    location: Location,
-    prefix: &str,
-    keys: Keys,
-    ca_file: Option<&std::path::Path>,
-) -> Result<Store, String> {
-    let retries = match location {
-        Location::S3 { .. } => s3::PATIENCE,
-        Location::Directory(_) => Duration::ZERO,
-    };
-    let (site, is_patient) = (String::new(), true);
-    let options = s3::Options {
-        ca_file,
-        is_patient,
-    };
-    let mut site = Site::open(&SiteConfig { site, location }, options)?;
-    site.timeout = REQUEST_TIMEOUT + retries;
-    Ok(Store::at(Arc::new(site), parse_prefix(prefix)?, keys))
+    /// The directory or bucket of a store, with its prefix.
+    #[must_use]
+    pub fn location(&self) -> String {
+        let location = format!("{}/{}", self.site.address, self.prefix);
+        location.trim_end_matches('/').to_owned()
+    }
 }
 
 /// Validates a store's prefix. The result is empty or ends in `/`.
@@ -146,13 +153,6 @@ pub fn parse_prefix(prefix: &str) -> Result<String, String> {
         prefix if parse_name(prefix).is_ok() => Ok(format!("{prefix}/")),
         _ => Err("a prefix consists of letters, digits, `-`, `_`, `.` and `/`".into()),
     }
-}
-
-/// The directory or bucket of a store, with its prefix.
-#[must_use]
-pub fn location_of(store: &Store) -> String {
-    let location = format!("{}/{}", store.site.address, store.prefix);
-    location.trim_end_matches('/').to_owned()
 }
 
 fn found(result: Result<(), Error>) -> Result<bool, Error> {

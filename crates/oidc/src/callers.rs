@@ -85,6 +85,12 @@ impl Provider {
             .await
             .map_err(TokenRefusal::released)
     }
+
+    /// Checks an account's token against the provider's current keys.
+    pub async fn revalidate(&self, account: &Account) -> Result<(), TokenError> {
+        let audience = &self.settings.audience;
+        self.verify(&account.token, audience).await.map(drop)
+    }
 }
 
 /// Like [`Providers::account`], with the exact cause of a refusal.
@@ -125,12 +131,6 @@ pub async fn authenticate_with(provider: &Provider, token: &str) -> Result<Accou
         token: token.to_owned(),
         signer: provider.signer(&claims),
     })
-}
-
-/// Checks an account's token against the provider's current keys.
-pub async fn revalidate(provider: &Provider, account: &Account) -> Result<(), TokenError> {
-    let audience = &provider.settings.audience;
-    provider.verify(&account.token, audience).await.map(drop)
 }
 
 /// The holder of a valid access token.

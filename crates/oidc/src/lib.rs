@@ -21,6 +21,6 @@ pub use transport::{ProviderError, http_client};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::callers::{authenticate, authenticate_with, revalidate};
+    pub use crate::callers::{authenticate, authenticate_with};
     pub use crate::token_use::TokenRefusal;
 }

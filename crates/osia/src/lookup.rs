@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use banyan_domain::directory::SharedField;
 use banyan_domain::{PersonId, Pin, Role, fold};
-use banyan_service::internal::alias_for;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
@@ -30,7 +29,7 @@ impl Request {
 
     /// A record's `personId`, or `None` if it is deleted for the caller.
     pub(crate) fn alias(&self, record: u64) -> Result<Option<String>> {
-        Ok(alias_for(&self.service, self.actor(), PersonId(record))?)
+        Ok(self.service.alias_for(self.actor(), PersonId(record))?)
     }
 
     pub(crate) async fn by_uin(&self, uin: &str) -> Result<v1::PersonVersion> {

@@ -4,8 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_backup::Agent;
-use banyan_backup::internal::{image_fallback, restore_images};
-use banyan_objects::internal::set_fallback;
 use banyan_wire::backup::BackupError;
 use banyan_wire::v1::{ErrorDetail, RunBackupRequest, RunBackupResponse};
 use futures::future::BoxFuture;
@@ -26,7 +24,7 @@ impl Service {
     #[must_use]
     pub fn with_backups(mut self, agent: Option<Arc<Agent>>) -> Self {
         if let Some((images, agent)) = self.images.as_ref().zip(agent.as_ref()) {
-            set_fallback(images, image_fallback(agent));
+            images.set_fallback(agent.image_fallback());
         }
         self.backups = agent;
         self
@@ -73,7 +71,7 @@ impl Service {
                 Agent::merge,
             ),
             job(ACCESS_RESTORE, Voters, retry, Agent::restore_access).first_after(Duration::ZERO),
-            job("image-restore", Voters, retry, restore_images).first_after(Duration::ZERO),
+            job("image-restore", Voters, retry, Agent::restore_images).first_after(Duration::ZERO),
         ]
     }
 }

@@ -64,11 +64,6 @@ pub struct CallContext {
     pub(crate) freshness: Freshness,
 }
 
-/// Moves a call's deadline by the time that its request took to arrive.
-pub fn postpone(context: &mut CallContext, by: Duration) {
-    context.deadline.0 += by;
-}
-
 impl CallContext {
     /// The same call with half of its time, which leaves the rest for another node.
     pub(crate) fn with_half_the_time(&self) -> Self {
@@ -105,5 +100,10 @@ impl CallContext {
     #[must_use]
     pub fn remaining(&self) -> Duration {
         self.deadline.0.saturating_duration_since(Instant::now())
+    }
+
+    /// Moves a call's deadline by the time that its request took to arrive.
+    pub fn postpone(&mut self, by: Duration) {
+        self.deadline.0 += by;
     }
 }

@@ -6,7 +6,6 @@ use banyan_domain::drafts::{
 use banyan_domain::internal::{Area, is_deleted_for};
 use banyan_domain::policy::{Action, Denial, decide};
 use banyan_domain::{Actor, CommandName, PersonId, VersionNumber, View};
-use banyan_storage::internal::{enrollments_in, has_work_index};
 use banyan_wire::cards::given;
 use banyan_wire::directory::entry_id;
 use banyan_wire::drafts::draft_to_wire;
@@ -94,8 +93,8 @@ fn page(
     let (mut examined, mut found) = (Vec::new(), Vec::new());
     let (units, area) = (reading.units()?, actor.role.area());
     reading.read(|view| {
-        if kind == DraftKind::Enrollment && area.is_some() && has_work_index(view)? {
-            examined = enrollments_in(view, &Area::new(units, area), from, PAGE_MAX + 1)?;
+        if kind == DraftKind::Enrollment && area.is_some() && view.has_work_index()? {
+            examined = view.enrollments_in(&Area::new(units, area), from, PAGE_MAX + 1)?;
             return Ok(());
         }
         view.visit_drafts(kind, from, |draft| {

@@ -54,29 +54,16 @@ pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
 pub mod internal {
     pub use crate::lists::plan::{Planner, Step};
     pub use banyan_card::internal::isolate_images;
-    pub use banyan_storage::internal::{DraftChanges, DraftStore, draft_store};
+    pub use banyan_storage::internal::{DraftChanges, DraftStore};
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
-    pub use crate::biometrics::matcher::{
-        SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX, set_matcher,
-    };
-    pub use crate::caller::postpone;
-    pub use crate::cards::collect::set_check_period;
+    pub use crate::biometrics::matcher::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
     pub use crate::cards::images::decoder_error;
     pub use crate::cards::portrait::portrait_to_upload;
-    pub use crate::cards::tasks::run_for_leader;
-    pub use crate::cluster::sites::{site_by_id, site_title};
-    pub use crate::health::files::{Files, RESTART_CHECK, observe_files, observe_hung_files};
-    pub use crate::health::forecast::{Row, Standing, Table, forecast, stops, worse_leaders};
-    pub use crate::health::links::answer_probe;
-    pub use crate::metrics::health::measure_forecast;
-    pub use crate::metrics::set_backup_lag_limit;
-    pub use crate::outbox::other_outboxes;
-    pub use crate::persons::deletions::{alias_for, may_confirm_deletion};
-    pub use crate::persons::imports::is_requested_outside_undo;
+    pub use crate::cluster::sites::site_by_id;
+    pub use crate::health::files::{Files, RESTART_CHECK};
+    pub use crate::health::forecast::{Row, Standing, Table};
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
-    pub use crate::pipeline::upstream::is_relaying;
-    pub use crate::places::{office as office_name, place_date};
-    pub use crate::service::reform_eves;
+    pub use crate::places::office as office_name;
 }

@@ -519,6 +519,11 @@ impl Metrics {
         encode(&mut text, &self.registry)?;
         Ok(text)
     }
+
+    /// Sets the lag beyond which archiving counts as stalled, in seconds.
+    pub fn set_backup_lag_limit(&self, seconds: f64) {
+        self.backup_lag_limit.set(seconds);
+    }
 }
 
 /// Takes a request off the gauge when dropped.
@@ -529,11 +534,6 @@ impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.dec();
     }
-}
-
-/// Sets the lag beyond which archiving counts as stalled, in seconds.
-pub fn set_backup_lag_limit(metrics: &Metrics, seconds: f64) {
-    metrics.backup_lag_limit.set(seconds);
 }
 
 #[cfg(test)]

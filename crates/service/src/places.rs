@@ -161,21 +161,23 @@ pub(crate) fn dates(
     Ok(dates)
 }
 
-/// The date of a place that an operation has already disclosed. This writes no access record, so
-/// use it only to name that place.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn place_date(
-    service: &Service,
-    person: &v1::PersonVersion,
-    of: PlaceOf,
-    place: &Place,
-) -> Result<Option<CalendarDate>, ErrorDetail> {
-    let record = (PersonId(person.person_id), VersionNumber(person.version));
-    let view = service.view()?;
-    of.recorded_on(&*view, record, place)
-        .map_err(|fault| errors::view_detail(&service.stores.fault(), fault))
+impl Service {
+    /// The date of a place that an operation has already disclosed. This writes no access record,
+    /// so use it only to name that place.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn place_date(
+        &self,
+        person: &v1::PersonVersion,
+        of: PlaceOf,
+        place: &Place,
+    ) -> Result<Option<CalendarDate>, ErrorDetail> {
+        let record = (PersonId(person.person_id), VersionNumber(person.version));
+        let view = self.view()?;
+        of.recorded_on(&*view, record, place)
+            .map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
+    }
 }
 
 /// The office of an area, or of its successor after a reform. Without an area, the centre.

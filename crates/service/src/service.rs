@@ -304,15 +304,15 @@ impl KnownUnits {
     pub fn list(&self) -> UnitsOn<'_> {
         self.units.on(self.day)
     }
-}
 
-/// The day before each reform in force, newest first.
-#[must_use]
-pub fn reform_eves(known: &KnownUnits) -> Vec<CalendarDate> {
-    let mut days = Vec::from_iter(known.units.reforms().iter().filter(|it| **it <= known.day));
-    days.dedup();
-    let before = |day: &CalendarDate| {
-        CalendarDate::in_viet_nam(Timestamp(day.midnight_in_viet_nam().get() - 1))
-    };
-    days.into_iter().rev().map(before).collect()
+    /// The day before each reform in force, newest first.
+    #[must_use]
+    pub fn reform_eves(&self) -> Vec<CalendarDate> {
+        let mut days = Vec::from_iter(self.units.reforms().iter().filter(|it| **it <= self.day));
+        days.dedup();
+        let before = |day: &CalendarDate| {
+            CalendarDate::in_viet_nam(Timestamp(day.midnight_in_viet_nam().get() - 1))
+        };
+        days.into_iter().rev().map(before).collect()
+    }
 }

@@ -36,10 +36,12 @@ impl std::fmt::Debug for DraftStore {
     }
 }
 
-/// The drafts of an encrypted data directory.
-#[must_use]
-pub fn draft_store(stores: &Stores) -> Option<DraftStore> {
-    stores.encryption().map(|_| stores.drafts.clone())
+impl Stores {
+    /// The drafts of an encrypted data directory.
+    #[must_use]
+    pub fn draft_store(&self) -> Option<DraftStore> {
+        self.encryption().map(|_| self.drafts.clone())
+    }
 }
 
 impl DraftStore {

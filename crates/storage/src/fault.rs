@@ -188,6 +188,49 @@ impl FaultCell {
         }
         standing
     }
+
+    /// The damage that keeps this node from applying entries. It can still serve reads and keep its
+    /// log.
+    #[must_use]
+    pub fn apply_stall(&self) -> Option<Fault> {
+        stalled(self).clone()
+    }
+
+    /// Records that the whole state has been read or replaced.
+    pub fn clear_state_damage(&self) {
+        // Only a restart resumes apply.
+        if self.apply_stall().is_some() {
+            return;
+        }
+        if let (Some(_), Some(directory)) = (unsound(self).take(), &self.0.directory) {
+            damage::mark_unsound(directory, None);
+        }
+    }
+
+    /// Records a fault that a read of the state has met, and returns it. Damage only marks the
+    /// state for replacement, because the rest of it can still be read. Any other fault stops the
+    /// node.
+    pub fn report_read(&self, fault: Fault) -> Fault {
+        // A state that is known to be damaged may also lack files.
+        if !fault.damaged && self.state_damage().is_none() {
+            return self.set(fault);
+        }
+        let mut unsound = unsound(self);
+        if unsound.is_none() {
+            tracing::error!(cause = %fault.cause, "the state is damaged; serving what is readable");
+            *unsound = Some(fault.to_string());
+            if let Some(directory) = &self.0.directory {
+                damage::mark_unsound(directory, unsound.as_deref());
+            }
+        }
+        fault
+    }
+
+    /// The damage that was found in the state, which is still in use.
+    #[must_use]
+    pub fn state_damage(&self) -> Option<String> {
+        unsound(self).clone()
+    }
 }
 
 fn unsound(cell: &FaultCell) -> MutexGuard<'_, Option<String>> {
@@ -195,59 +238,19 @@ fn unsound(cell: &FaultCell) -> MutexGuard<'_, Option<String>> {
     unsound.unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Records a fault that a read of the state has met, and returns it. Damage only marks the state
-/// for replacement, because the rest of it can still be read. Any other fault stops the node.
-pub fn report_read(cell: &FaultCell, fault: Fault) -> Fault {
-    // A state that is known to be damaged may also lack files.
-    if !fault.damaged && state_damage(cell).is_none() {
-        return cell.set(fault);
-    }
-    let mut unsound = unsound(cell);
-    if unsound.is_none() {
-        tracing::error!(cause = %fault.cause, "the state is damaged; serving what is readable");
-        *unsound = Some(fault.to_string());
-        if let Some(directory) = &cell.0.directory {
-            damage::mark_unsound(directory, unsound.as_deref());
-        }
-    }
-    fault
-}
-
 fn stalled(cell: &FaultCell) -> MutexGuard<'_, Option<Fault>> {
     let stalled = cell.0.stalled.lock();
     stalled.unwrap_or_else(PoisonError::into_inner)
 }
 
-/// As [`report_read`], for a read by apply. No entry is applied until the state is replaced.
+/// As [`FaultCell::report_read`], for a read by apply. No entry is applied until the state is
+/// replaced.
 pub(crate) fn report_apply(cell: &FaultCell, fault: Fault) -> Fault {
-    let fault = report_read(cell, fault);
+    let fault = cell.report_read(fault);
     if cell.get().is_none() && stalled(cell).replace(fault.clone()).is_none() {
         tracing::error!(cause = %fault.cause, "no entry can be applied until the state is replaced");
     }
     fault
-}
-
-/// The damage that keeps this node from applying entries. It can still serve reads and keep its log.
-#[must_use]
-pub fn apply_stall(cell: &FaultCell) -> Option<Fault> {
-    stalled(cell).clone()
-}
-
-/// The damage that was found in the state, which is still in use.
-#[must_use]
-pub fn state_damage(cell: &FaultCell) -> Option<String> {
-    unsound(cell).clone()
-}
-
-/// Records that the whole state has been read or replaced.
-pub fn clear_state_damage(cell: &FaultCell) {
-    // Only a restart resumes apply.
-    if apply_stall(cell).is_some() {
-        return;
-    }
-    if let (Some(_), Some(directory)) = (unsound(cell).take(), &cell.0.directory) {
-        damage::mark_unsound(directory, None);
-    }
 }
 
 /// Resolves when the watched value changes or a fault stands, whichever is first: whoever waits for progress looks at both then. The

@@ -103,26 +103,16 @@ pub use stores::{OpenError, Stores, purge_allowed};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::drafts::{DraftChanges, DraftStore, draft_store};
-    pub use crate::encryption::{is_encrypted, repair_key_ring};
-    pub use crate::fault::{apply_stall, clear_state_damage, report_read, state_damage};
+    pub use crate::drafts::{DraftChanges, DraftStore};
+    pub use crate::encryption::is_encrypted;
     pub use crate::repair::{
         defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, repair_times,
         replacement, resume_repair,
     };
     pub use crate::shadow::Shadow;
-    pub use crate::staging::{mark_resumable, replaced_in, resume_staging, suspend_staging};
-    pub use crate::state::changed::{
-        captured_from, expired_since, first_index_since, first_where_not, persons_changed_from,
-        visit_audit,
-    };
+    pub use crate::staging::mark_resumable;
+    pub use crate::state::changed::first_where_not;
     pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
-    pub use crate::state::{Likeness, search_names};
-    pub use crate::state::{
-        WorkRange, enrollments_in, has_work_index, imports_in, last_entry_by, registers,
-        visit_all_tasks, visit_moves_in, visit_registrations, work_localities,
-    };
-    pub use crate::state::{guest_localities, quality_counts, resident_counts, unsettled_counts};
-    pub use crate::state::{scrub_new_files, serials_used, unreserved};
+    pub use crate::state::{Likeness, WorkRange, registers};
     pub use crate::stores::check_directory;
 }

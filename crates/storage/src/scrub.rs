@@ -102,7 +102,7 @@ impl Stores {
     /// # Errors
     /// [`ScrubError`].
     pub fn scrub_local(&self, pace: &mut Pace) -> Result<(), ScrubError> {
-        crate::encryption::repair_key_ring(self).map_err(ScrubError::Failed)?;
+        self.repair_key_ring().map_err(ScrubError::Failed)?;
         let default = [DEFAULT_COLUMN_FAMILY_NAME];
         database("log", self.log.database(), &default, pace)?;
         self.journal.scrub(pace)?;

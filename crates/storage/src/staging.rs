@@ -34,14 +34,6 @@ pub struct Staging {
     is_kept: bool,
 }
 
-/// As [`Staging::begin`], but keeps what was staged for the same `work`.
-///
-/// # Errors
-/// As [`Staging::begin`].
-pub fn resume_staging(directory: &Path, work: &str) -> Result<Staging, OpenError> {
-    Staging::open(directory, Some(work))
-}
-
 /// Says for which work the data staged at `path` can be continued, if any.
 ///
 /// # Errors
@@ -55,19 +47,6 @@ pub fn mark_resumable(path: &Path, work: Option<&str>) -> io::Result<()> {
     }
 }
 
-/// Unlocks a directory. Returns whether its staged data stays for a later run.
-#[must_use]
-pub fn suspend_staging(mut staging: Staging) -> bool {
-    staging.is_kept = staging.path().join(RESUMABLE).exists();
-    staging.is_kept
-}
-
-/// The directories that earlier restores have set aside in a data directory.
-#[must_use]
-pub fn replaced_in(staging: &Staging) -> Vec<PathBuf> {
-    staging.set_aside().into_iter().flatten().collect()
-}
-
 impl Staging {
     /// Locks a data directory, creating it if needed.
     ///
@@ -75,6 +54,14 @@ impl Staging {
     /// It is in use, belongs to another user, or cannot be written.
     pub fn begin(directory: &Path) -> Result<Self, OpenError> {
         Self::open(directory, None)
+    }
+
+    /// As [`Self::begin`], but keeps what was staged for the same `work`.
+    ///
+    /// # Errors
+    /// As [`Self::begin`].
+    pub fn resume(directory: &Path, work: &str) -> Result<Self, OpenError> {
+        Self::open(directory, Some(work))
     }
 
     fn open(directory: &Path, work: Option<&str>) -> Result<Self, OpenError> {
@@ -186,6 +173,19 @@ impl Staging {
             durable::sync(&self.directory)?;
         }
         Ok((!old.is_empty()).then_some(replaced))
+    }
+
+    /// The directories that earlier restores have set aside in a data directory.
+    #[must_use]
+    pub fn replaced(&self) -> Vec<PathBuf> {
+        self.set_aside().into_iter().flatten().collect()
+    }
+
+    /// Unlocks a directory. Returns whether its staged data stays for a later run.
+    #[must_use]
+    pub fn suspend(mut self) -> bool {
+        self.is_kept = self.path().join(RESUMABLE).exists();
+        self.is_kept
     }
 }
 

@@ -82,11 +82,6 @@ struct Listing {
     damage: Option<String>,
 }
 
-/// The lag beyond which archiving counts as stalled.
-pub fn lag_limit(agent: &Agent) -> Duration {
-    STALLED_MIN.max(agent.interval() * LISTING_INTERVALS)
-}
-
 impl Agent {
     /// The result of the latest survey.
     pub fn status(&self) -> BackupStatus {
@@ -113,7 +108,7 @@ impl Agent {
                 None => has_data().then(|| failure.unwrap_or("there is none yet".into())),
             };
         }
-        let limit = lag_limit(self);
+        let limit = self.lag_limit();
         let is_stalled = newest_ms.is_some()
             && self.started.elapsed() > limit
             && self.lag()[0] > limit.as_secs_f64();
@@ -288,6 +283,11 @@ impl Agent {
             }),
             damage,
         })
+    }
+
+    /// The lag beyond which archiving counts as stalled.
+    pub fn lag_limit(&self) -> Duration {
+        STALLED_MIN.max(self.interval() * LISTING_INTERVALS)
     }
 }
 

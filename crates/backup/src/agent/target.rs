@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::{facts, record_facts, stored_facts};
+use banyan_consensus::internal::stored_facts;
 use banyan_domain::View as _;
 use banyan_domain::internal::Feature;
 use banyan_objects::Store;
@@ -58,7 +58,7 @@ impl Agent {
     }
 
     fn followed(&self) -> Result<BackupTarget> {
-        let replicated = facts(&self.replica.consensus).repository.clone();
+        let replicated = self.replica.consensus.facts().repository.clone();
         followed(&self.settings, &self.replica.stores, replicated)
     }
 
@@ -66,7 +66,7 @@ impl Agent {
     pub(super) async fn follow(&self, target: &BackupTarget) -> Result<()> {
         let (replica, repository) = (&self.replica, Some(target.clone()));
         let features = replica.view()?.features().map_err(local)?;
-        let known = facts(&replica.consensus).repository.clone();
+        let known = replica.consensus.facts().repository.clone();
         let place = |it: &BackupTarget| (it.url.clone(), it.endpoint.clone(), it.region.clone());
         if replica.voter
             && Feature::ClusterFacts.is_on(features)
@@ -76,12 +76,52 @@ impl Agent {
                 repository,
                 ..Default::default()
             };
-            let recorded = record_facts(&replica.consensus, update, RECORD_TIMEOUT).await;
+            let recorded = replica.consensus.record_facts(update, RECORD_TIMEOUT).await;
             recorded.map_err(|cause| {
                 BackupError::Unavailable(format!("cannot record the repository: {cause}"))
             })?;
         }
         replica.stores.backup_target().write(target).map_err(local)
+    }
+
+    /// Opens the repository in use. Fails if this voter could not archive to it.
+    pub fn open_for_probe(&self) -> BoxFuture<'_, Result<Option<Opened>>> {
+        Box::pin(async move {
+            let Some(repository) = self.repository().await? else {
+                return Ok(None);
+            };
+            let checked = repository.with_spares();
+            let is_own = match checked.check(Some(&self.replica.cluster)).await {
+                Ok(()) => {
+                    // A survey from before the repository was created or taken over says nothing.
+                    let survey = self.known().survey.clone();
+                    let staleness = self.replica.consensus.staleness();
+                    let is_behind = staleness.is_some_and(|it| it > SURVEY_STALENESS_MAX);
+                    let is_surveyed = survey.exists && survey.is_done;
+                    if !is_surveyed && !is_behind {
+                        self.survey(false).await?;
+                    }
+                    let survey = self.known().survey.clone();
+                    match survey.conflict {
+                        Some(cause) => return Err(BackupError::Invalid(cause)),
+                        None => survey.exists && survey.is_done,
+                    }
+                }
+                Err(BackupError::NotFound(_)) if self.has_seen(&repository).await? => {
+                    return Err(BackupError::NotFound(vanished(&repository)));
+                }
+                Err(BackupError::NotFound(_)) => false,
+                Err(error) => return Err(error),
+            };
+            let store = repository.store;
+            Ok(Some(Opened { store, is_own }))
+        })
+    }
+
+    /// The repository that a node uses, if any.
+    #[must_use]
+    pub fn target_in_use(&self) -> Option<BackupTarget> {
+        self.target().ok()?
     }
 }
 
@@ -110,20 +150,16 @@ fn followed(
     Ok(target)
 }
 
-/// The repository that a stopped node would use, if any.
-pub fn stored_target(settings: &Settings, stores: &Stores) -> Result<Option<BackupTarget>> {
-    let facts = stored_facts(&stores.state.membership().unwrap_or_default()).map_err(local)?;
-    let target = match settings.target.url.is_empty() {
-        true => followed(settings, stores, facts.repository)?,
-        false => settings.target.clone(),
-    };
-    Ok(Some(target).filter(|it| !it.url.is_empty()))
-}
-
-/// The repository that a node uses, if any.
-#[must_use]
-pub fn target_in_use(agent: &Agent) -> Option<BackupTarget> {
-    agent.target().ok()?
+impl Settings {
+    /// The repository that a stopped node would use, if any.
+    pub fn stored_target(&self, stores: &Stores) -> Result<Option<BackupTarget>> {
+        let facts = stored_facts(&stores.state.membership().unwrap_or_default()).map_err(local)?;
+        let target = match self.target.url.is_empty() {
+            true => followed(self, stores, facts.repository)?,
+            false => self.target.clone(),
+        };
+        Ok(Some(target).filter(|it| !it.url.is_empty()))
+    }
 }
 
 /// The repository in use, for a probe.
@@ -132,38 +168,4 @@ pub struct Opened {
     pub store: Arc<Store>,
     /// Whether it is known to be this cluster's. Otherwise nothing may be written to it.
     pub is_own: bool,
-}
-
-/// Opens the repository in use. Fails if this voter could not archive to it.
-pub fn open_for_probe(agent: &Agent) -> BoxFuture<'_, Result<Option<Opened>>> {
-    Box::pin(async move {
-        let Some(repository) = agent.repository().await? else {
-            return Ok(None);
-        };
-        let checked = repository.with_spares();
-        let is_own = match checked.check(Some(&agent.replica.cluster)).await {
-            Ok(()) => {
-                // A survey from before the repository was created or taken over says nothing.
-                let survey = agent.known().survey.clone();
-                let staleness = agent.replica.consensus.staleness();
-                let is_behind = staleness.is_some_and(|it| it > SURVEY_STALENESS_MAX);
-                let is_surveyed = survey.exists && survey.is_done;
-                if !is_surveyed && !is_behind {
-                    agent.survey(false).await?;
-                }
-                let survey = agent.known().survey.clone();
-                match survey.conflict {
-                    Some(cause) => return Err(BackupError::Invalid(cause)),
-                    None => survey.exists && survey.is_done,
-                }
-            }
-            Err(BackupError::NotFound(_)) if agent.has_seen(&repository).await? => {
-                return Err(BackupError::NotFound(vanished(&repository)));
-            }
-            Err(BackupError::NotFound(_)) => false,
-            Err(error) => return Err(error),
-        };
-        let store = repository.store;
-        Ok(Some(Opened { store, is_own }))
-    })
 }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_consensus::internal::propose_entry;
 use banyan_consensus::{Clock as _, SystemClock, restore};
 use banyan_domain::internal::Feature;
 use banyan_domain::{FeatureLevel, Features, NodeId, Position, Timestamp, View as _};
@@ -101,7 +100,10 @@ impl<'a> Ledger<'a> {
             let index = index + 1;
             return self.replay(vec![LogRecord { index, term, bytes }]).await;
         };
-        let proposed = propose_entry(&replica.consensus, bytes, PROPOSE_TIMEOUT).await;
+        let proposed = replica
+            .consensus
+            .propose_entry(bytes, PROPOSE_TIMEOUT)
+            .await;
         proposed
             .map_err(|it| BackupError::Unavailable(format!("cannot write to the log: {it}")))?;
         replica.catch_up().await.map(drop)

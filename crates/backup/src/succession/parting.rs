@@ -5,7 +5,7 @@ use banyan_domain::internal::{RESTORE_PRINCIPAL, UPGRADE_PRINCIPAL};
 use banyan_domain::{
     AuditRecord, Decision, EventSequence, PersonId, Timestamp, VersionNumber, View as _, ViewFault,
 };
-use banyan_storage::internal::{first_where_not, persons_changed_from, visit_audit};
+use banyan_storage::internal::first_where_not;
 use banyan_storage::{ReadView, Series};
 use banyan_wire::backup::RestoredState;
 
@@ -67,7 +67,7 @@ impl Parting {
         let mut since = Timestamp(self.time.get() + i64::from(self.own_goes_on));
         // After a rewind, a later command can have an earlier time.
         if other.features()?.time.rewound_from >= self.time {
-            visit_audit(other, self.index, |it| since = since.min(it.time))?;
+            other.visit_audit(self.index, |it| since = since.min(it.time))?;
         }
         Ok(since)
     }
@@ -81,7 +81,7 @@ impl Parting {
         report: &mut RestoredState,
     ) -> Read<()> {
         let first = |view: &ReadView, id: PersonId| view.version_at(id, VersionNumber(1));
-        for id in persons_changed_from(other, self.event)? {
+        for id in other.persons_changed_from(self.event)? {
             let (ours, Some(theirs)) = (first(own, id)?, first(other, id)?) else {
                 continue;
             };

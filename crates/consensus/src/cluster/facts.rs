@@ -6,15 +6,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::NodeId;
 use banyan_wire::internal_v1::{ClusterFacts, relay_request::Kind};
 use futures::future::BoxFuture;
 use openraft::storage::RaftStateMachine;
 use openraft_rt::AsyncRuntime;
 
-use crate::network::relays::relay;
 use crate::state::past_from_bytes;
-use crate::{Consensus, Member, ProposeError, TypeConfig, log::payload};
+use crate::{Consensus, ProposeError, TypeConfig, log::payload};
 
 /// The facts as far as this node has applied them. Clones share them.
 #[derive(Clone, Debug, Default)]
@@ -40,17 +38,30 @@ pub(crate) fn merge(stored: &mut ClusterFacts, update: ClusterFacts) {
     stored.repository = update.repository.or(stored.repository.take());
 }
 
-/// The facts that a running node has applied.
-#[must_use]
-pub fn facts(consensus: &Consensus) -> Arc<ClusterFacts> {
-    let peers = consensus.peers();
-    peers.map(|it| it.facts.get()).unwrap_or_default()
-}
+impl Consensus {
+    /// The facts that a running node has applied.
+    #[must_use]
+    pub fn facts(&self) -> Arc<ClusterFacts> {
+        let peers = self.peers();
+        peers.map(|it| it.facts.get()).unwrap_or_default()
+    }
 
-/// One member, without copying the others.
-#[must_use]
-pub fn member(consensus: &Consensus, node: NodeId) -> Option<Member> {
-    consensus.member(node)
+    /// Like [`Self::propose_facts`], from any voter.
+    pub fn record_facts(
+        &self,
+        update: ClusterFacts,
+        within: Duration,
+    ) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async move {
+            if self.leads() {
+                let proposed = self.propose_facts(update, within).await;
+                return proposed.map_err(|error| error.to_string());
+            }
+            let leader = self.leader().ok_or("no leader is known")?;
+            let sent = self.relay(&leader, Kind::Facts(update), within).await;
+            sent.map(drop).map_err(|error| error.reason)
+        })
+    }
 }
 
 /// The facts in a stored membership.
@@ -61,33 +72,22 @@ pub fn stored_facts(membership: &[u8]) -> std::io::Result<ClusterFacts> {
     Ok(past_from_bytes(membership)?.facts)
 }
 
-/// Proposes an update at the leader and waits until it is applied there. It is safe to repeat.
-///
-/// # Errors
-/// [`ProposeError`].
-pub async fn propose_facts<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
-    consensus: &Consensus<R, SM>,
-    update: ClusterFacts,
-    within: Duration,
-) -> Result<(), ProposeError> {
-    consensus.check_leads()?;
-    let proposer = consensus.proposer();
-    proposer.control(payload::facts(update), within).await
-}
-
-/// Like [`propose_facts`], from any voter.
-pub fn record_facts(
-    consensus: &Consensus,
-    update: ClusterFacts,
-    within: Duration,
-) -> BoxFuture<'_, Result<(), String>> {
-    Box::pin(async move {
-        if consensus.leads() {
-            let proposed = propose_facts(consensus, update, within).await;
-            return proposed.map_err(|error| error.to_string());
-        }
-        let leader = consensus.leader().ok_or("no leader is known")?;
-        let sent = relay(consensus, &leader, Kind::Facts(update), within).await;
-        sent.map(drop).map_err(|error| error.reason)
-    })
+impl<R, SM> Consensus<R, SM>
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    /// Proposes an update at the leader and waits until it is applied there. It is safe to repeat.
+    ///
+    /// # Errors
+    /// [`ProposeError`].
+    pub async fn propose_facts(
+        &self,
+        update: ClusterFacts,
+        within: Duration,
+    ) -> Result<(), ProposeError> {
+        self.check_leads()?;
+        let proposer = self.proposer();
+        proposer.control(payload::facts(update), within).await
+    }
 }

@@ -25,15 +25,17 @@ pub struct Witness {
     previous: Option<Position>,
 }
 
-/// A node's latest applied entry.
-#[must_use]
-pub fn witness_of(status: &Status) -> Option<Witness> {
-    let term = status.term;
-    status.applied.map(|entry| Witness {
-        entry,
-        term,
-        previous: None,
-    })
+impl Status {
+    /// A node's latest applied entry.
+    #[must_use]
+    pub fn witness(&self) -> Option<Witness> {
+        let term = self.term;
+        self.applied.map(|entry| Witness {
+            entry,
+            term,
+            previous: None,
+        })
+    }
 }
 
 /// The witnesses that still have to be compared with a leader's log, oldest first.
@@ -129,15 +131,17 @@ where
     Ok(Some(true))
 }
 
-/// Whether a leader confirmed this node's state within a time that spans an election.
-#[must_use]
-pub fn has_quorum<R, SM>(node: &Consensus<R, SM>) -> bool
+impl<R, SM> Consensus<R, SM>
 where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
-    let recent = node.timing().election_max * 4;
-    node.staleness().is_some_and(|age| age < recent)
+    /// Whether a leader confirmed this node's state within a time that spans an election.
+    #[must_use]
+    pub fn has_quorum(&self) -> bool {
+        let recent = self.timing().election_max * 4;
+        self.staleness().is_some_and(|age| age < recent)
+    }
 }
 
 impl Rollbacks {
@@ -195,7 +199,7 @@ impl Rollbacks {
         let Some((term, rival)) = *self.rival.borrow() else {
             return;
         };
-        let is_cut_off = || node.status().term == term && !has_quorum(node);
+        let is_cut_off = || node.status().term == term && !node.has_quorum();
         let member = node.status().members.remove(&NodeId(rival));
         if let Some(member) = member.filter(|_| is_cut_off())
             && probe(member.member).await

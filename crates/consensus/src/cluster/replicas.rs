@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use tonic::{Code, Request, Status, transport::Channel};
 
-use super::log_check::{Witness, witness_of};
+use super::log_check::Witness;
 use crate::network::probes::ask;
 use crate::network::replicas::{Replica, entry_at};
 use crate::{Consensus, Member, Status as NodeStatus};
@@ -68,7 +68,7 @@ impl Consensus {
     /// This node's latest applied entry.
     #[must_use]
     pub fn witness(&self) -> Option<Witness> {
-        witness_of(&self.status())
+        self.status().witness()
     }
 
     /// Compares the entries up to a witness with the leader's, and returns whether they could be

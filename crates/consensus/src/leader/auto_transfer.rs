@@ -121,12 +121,15 @@ impl Avoided {
     }
 }
 
-/// Keeps leadership from moving to these voters, although their site is preferred.
-pub fn avoid_leaders<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
-    consensus: &crate::Consensus<R, SM>,
-    nodes: BTreeSet<NodeId>,
-) {
-    consensus.avoided().set(nodes);
+impl<R, SM> crate::Consensus<R, SM>
+where
+    R: AsyncRuntime,
+    SM: RaftStateMachine<TypeConfig<R>>,
+{
+    /// Keeps leadership from moving to these voters, although their site is preferred.
+    pub fn avoid_leaders(&self, nodes: BTreeSet<NodeId>) {
+        self.avoided().set(nodes);
+    }
 }
 
 /// How long the log's disk has been busy with one write; zero while none is under way. The simulator brings its own.

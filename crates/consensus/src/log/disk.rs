@@ -99,7 +99,7 @@ impl LogDisk for Stores {
 
     fn read_committed(&self) -> Option<Bytes> {
         // openraft would not start without applying everything up to it.
-        let is_reachable = banyan_storage::internal::apply_stall(&self.fault()).is_none();
+        let is_reachable = self.fault().apply_stall().is_none();
         self.log.read_committed().filter(|_| is_reachable)
     }
 

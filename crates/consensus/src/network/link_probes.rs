@@ -49,30 +49,30 @@ impl LinkProbes for Receiver {
     }
 }
 
-/// Probes the link to a member. `None` means that it responded, but runs an older release.
-pub fn exchange<'a>(
-    consensus: &'a Consensus,
-    to: &'a Member,
-    request: ExchangeRequest,
-    within: Duration,
-) -> BoxFuture<'a, Result<Option<ExchangeReply>, String>> {
-    Box::pin(async move {
-        let network = consensus
-            .peers()
-            .ok_or("the network is simulated")?
-            .network();
-        let channel = network.channel(to.node.get(), to, Purpose::Probe)?;
-        let mut client = LinkProbesClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
-        let cause = match TokioRuntime::timeout(within, client.exchange(request)).await {
-            Ok(Ok(reply)) => return Ok(Some(reply.into_inner())),
-            Ok(Err(status)) if status.code() == Code::Unimplemented => return Ok(None),
-            Ok(Err(status)) => root_cause(&status),
-            Err(_elapsed) => "no response".to_owned(),
-        };
-        // TCP backs off on a dead path, so a new connection notices a repair sooner.
-        network.connections().forget(to.node.get(), Purpose::Probe);
-        Err(cause)
-    })
+impl Consensus {
+    /// Probes the link to a member. `None` means that it responded, but runs an older release.
+    pub fn exchange<'a>(
+        &'a self,
+        to: &'a Member,
+        request: ExchangeRequest,
+        within: Duration,
+    ) -> BoxFuture<'a, Result<Option<ExchangeReply>, String>> {
+        Box::pin(async move {
+            let network = self.peers().ok_or("the network is simulated")?.network();
+            let channel = network.channel(to.node.get(), to, Purpose::Probe)?;
+            let mut client =
+                LinkProbesClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
+            let cause = match TokioRuntime::timeout(within, client.exchange(request)).await {
+                Ok(Ok(reply)) => return Ok(Some(reply.into_inner())),
+                Ok(Err(status)) if status.code() == Code::Unimplemented => return Ok(None),
+                Ok(Err(status)) => root_cause(&status),
+                Err(_elapsed) => "no response".to_owned(),
+            };
+            // TCP backs off on a dead path, so a new connection notices a repair sooner.
+            network.connections().forget(to.node.get(), Purpose::Probe);
+            Err(cause)
+        })
+    }
 }
 
 fn root_cause(status: &Status) -> String {

@@ -13,7 +13,6 @@ use tonic::{Code, Request, Response, Status};
 
 use super::connections::{Connections, Purpose};
 use super::{Admission, PeerTls, replicas::Replica};
-use crate::cluster::log_check::has_quorum;
 use crate::recovery::end_of;
 use crate::{Consensus, Member, TokioRuntime, types::TypeConfig};
 
@@ -90,7 +89,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> probes_server::Probes
         let last = last.unwrap_or_default();
         Ok(Response::new(ProbeReply {
             timeline: fence.map_or(0, |fence| fence.timeline()),
-            has_quorum: has_quorum(&self.0),
+            has_quorum: self.0.has_quorum(),
             repository: seen,
             last_term: last.term,
             last_index: last.index,

@@ -24,7 +24,7 @@ use super::forwards::{never_sent, purpose_for};
 use super::{FRAME_BYTES_MAX, ForwardError, ForwardHandler, server::caller};
 use crate::log::payload::{self, Content};
 use crate::types::{Payload, TypeConfig};
-use crate::{Consensus, Member, cluster::facts::propose_facts};
+use crate::{Consensus, Member};
 
 pub(super) struct Relay<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> {
     consensus: Consensus<R, SM>,
@@ -92,7 +92,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
                 result.map(|it| Some(relay_reply::Kind::Task(it)))
             }
             Kind::Facts(it) => {
-                let proposed = propose_facts(&self.consensus, it, within).await;
+                let proposed = self.consensus.propose_facts(it, within).await;
                 proposed.map(|()| None).map_err(|error| error.to_string())
             }
             Kind::Entry(it) => {
@@ -172,56 +172,59 @@ async fn propose_payload<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
     proposed.map_err(|error| error.to_string())
 }
 
-/// Proposes an encoded entry of commands or for the feed from any voter, and waits until the leader
-/// has applied it. The leader stamps the commands.
-pub fn propose_entry(
-    consensus: &Consensus,
-    bytes: Bytes,
-    within: Duration,
-) -> BoxFuture<'_, Result<(), String>> {
-    Box::pin(async move {
-        if consensus.leads() {
-            return propose_payload(consensus, bytes, within).await;
-        }
-        let leader = consensus.leader().ok_or("no leader is known")?;
-        let sent = relay(consensus, &leader, Kind::Entry(bytes), within).await;
-        sent.map(drop).map_err(|error| error.reason)
-    })
-}
+impl Consensus {
+    /// Has another voter run a task for the node `own`. Dropping the future cancels the task.
+    pub fn delegate<'a>(
+        &'a self,
+        own: NodeId,
+        voter: &'a Member,
+        task: CardTask,
+        within: Duration,
+    ) -> BoxFuture<'a, Result<CardTaskResult, String>> {
+        let request = RelayRequest {
+            origin: own.get(),
+            timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
+            kind: Some(Kind::Task(task)),
+        };
+        Box::pin(async move {
+            let reply = send(self, voter, request).await;
+            match reply.map_err(|error| error.reason)?.kind {
+                Some(relay_reply::Kind::Task(result)) => Ok(result),
+                _ => Err("the response is for another request".to_owned()),
+            }
+        })
+    }
 
-/// Sends a request to a voter, which serves it if it leads and otherwise passes it to the leader.
-pub fn relay<'a>(
-    consensus: &'a Consensus,
-    voter: &'a Member,
-    kind: Kind,
-    within: Duration,
-) -> BoxFuture<'a, Result<Option<relay_reply::Kind>, ForwardError>> {
-    let request = RelayRequest {
-        origin: 0,
-        timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
-        kind: Some(kind),
-    };
-    Box::pin(async move { Ok(send(consensus, voter, request).await?.kind) })
-}
+    /// Proposes an encoded entry of commands or for the feed from any voter, and waits until the
+    /// leader has applied it. The leader stamps the commands.
+    pub fn propose_entry(
+        &self,
+        bytes: Bytes,
+        within: Duration,
+    ) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async move {
+            if self.leads() {
+                return propose_payload(self, bytes, within).await;
+            }
+            let leader = self.leader().ok_or("no leader is known")?;
+            let sent = self.relay(&leader, Kind::Entry(bytes), within).await;
+            sent.map(drop).map_err(|error| error.reason)
+        })
+    }
 
-/// Has another voter run a task for the node `own`. Dropping the future cancels the task.
-pub fn delegate<'a>(
-    consensus: &'a Consensus,
-    own: NodeId,
-    voter: &'a Member,
-    task: CardTask,
-    within: Duration,
-) -> BoxFuture<'a, Result<CardTaskResult, String>> {
-    let request = RelayRequest {
-        origin: own.get(),
-        timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
-        kind: Some(Kind::Task(task)),
-    };
-    Box::pin(async move {
-        let reply = send(consensus, voter, request).await;
-        match reply.map_err(|error| error.reason)?.kind {
-            Some(relay_reply::Kind::Task(result)) => Ok(result),
-            _ => Err("the response is for another request".to_owned()),
-        }
-    })
+    /// Sends a request to a voter, which serves it if it leads and otherwise passes it to the
+    /// leader.
+    pub fn relay<'a>(
+        &'a self,
+        voter: &'a Member,
+        kind: Kind,
+        within: Duration,
+    ) -> BoxFuture<'a, Result<Option<relay_reply::Kind>, ForwardError>> {
+        let request = RelayRequest {
+            origin: 0,
+            timeout_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
+            kind: Some(kind),
+        };
+        Box::pin(async move { Ok(send(self, voter, request).await?.kind) })
+    }
 }

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
-use banyan_storage::internal::{is_overruled, state_damage};
+use banyan_storage::internal::is_overruled;
 use banyan_storage::{DigestState, Fault, LogRecord, Stores};
 use banyan_wire::internal_v1::{
     self as wire, compare_request::Verdict, replicas_server, snapshot_frame::Kind,
@@ -155,7 +155,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> replicas_server::Repl
             drop(R::spawn_blocking(move || sent.prove()).await);
             return Err(Status::aborted("the checkpoint was checked"));
         }
-        if state_damage(&peers.stores.fault()).is_some() {
+        if peers.stores.fault().state_damage().is_some() {
             return Err(Status::failed_precondition("this node's state is damaged"));
         }
         if state.applied().is_none_or(|it| it.position.index < covers) {

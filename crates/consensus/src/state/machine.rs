@@ -8,7 +8,6 @@ use std::{fmt, io, marker::PhantomData};
 
 use banyan_domain::Position;
 use banyan_storage::FaultCell;
-use banyan_storage::internal::apply_stall;
 use banyan_storage::{EntryKind, EntryResult, InstallError, StateEntry, StateStore};
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
@@ -230,7 +229,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
             let results = results.await;
             match patient.get() {
                 // An error would stop consensus, and with it this node's reads and its vote.
-                Some(fault) if results.is_err() && apply_stall(fault).is_some() => {
+                Some(fault) if results.is_err() && fault.apply_stall().is_some() => {
                     Err(fault.occurred().await.into())
                 }
                 _ => results,

@@ -49,7 +49,7 @@ fn row(page: &Page, entry: v1::AccessEntry) -> Row {
                 .map(|it| words::data(page.language, it).unwrap_or(it)),
         )
     };
-    let site = banyan_service::internal::site_title(page.service(), &entry.site);
+    let site = page.service().site_title(&entry.site);
     let body = page
         .service()
         .directory_title(EntryKind::Organisation, &entry.organisation);

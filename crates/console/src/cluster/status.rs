@@ -112,7 +112,7 @@ pub(super) fn is_voter(member: &MemberStatus) -> bool {
 }
 
 pub(super) fn site_title(page: &Page, name: &str) -> String {
-    banyan_service::internal::site_title(page.service(), name)
+    page.service().site_title(name)
 }
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {

@@ -34,7 +34,7 @@ pub(crate) async fn saved(
         _ => html! {},
     };
     // The command has taken effect, so a failed read only leaves out the name.
-    let is_behind = banyan_service::internal::is_relaying(page.service());
+    let is_behind = page.service().is_relaying();
     let subject = match Box::pin(page.person(accepted.person_id)).await.ok() {
         _ if is_behind => None,
         // The person lives elsewhere, and may have taken no part, as in a divorce.

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_service::internal::{DraftChanges, DraftStore, draft_store};
+use banyan_service::internal::{DraftChanges, DraftStore};
 use tokio::sync::OnceCell;
 
 use super::store::View;
@@ -62,7 +62,7 @@ async fn in_background(
 ) {
     let console = console.clone();
     let task = tokio::task::spawn_blocking(move || {
-        if let Err(error) = work(&console, draft_store(&console.service.stores)) {
+        if let Err(error) = work(&console, console.service.stores.draft_store()) {
             tracing::warn!(%error, "the store of drafts failed; drafts stay in memory");
         }
     });

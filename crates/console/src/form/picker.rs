@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::extract::Path;
 use axum::response::Html;
 use banyan_domain::{AreaCode, CalendarDate, UnitsOn, fold};
-use banyan_service::internal::reform_eves;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
 use maud::{Markup, html};
@@ -42,7 +41,7 @@ pub(crate) async fn wards(
     let options = ward_options(
         &page,
         known.list(),
-        &reform_eves(&known),
+        &known.reform_eves(),
         &province,
         "",
         query,
@@ -104,7 +103,7 @@ pub(super) fn controls(
         }
     };
     let province = input.part(name, "province");
-    let (list, eves) = (known.list(), reform_eves(&known));
+    let (list, eves) = (known.list(), known.reform_eves());
     let query = match is_area {
         true => DISTRICTS,
         false if is_past => FORMER,

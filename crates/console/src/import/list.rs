@@ -3,7 +3,6 @@
 use axum::extract::Path;
 use banyan_domain::{ImportId, PersonId};
 use banyan_import::internal::UndoState as State;
-use banyan_service::internal::is_requested_outside_undo;
 use banyan_wire::cards::given;
 use banyan_wire::v1;
 use maud::{Markup, html};
@@ -18,7 +17,9 @@ use crate::{Failure, Input, Page, Reply, person, ui};
 fn state_of(page: &Page, record: &v1::PersonVersion) -> Result<State, v1::ErrorDetail> {
     Ok(match State::of(record) {
         State::Requested
-            if is_requested_outside_undo(page.service(), PersonId(record.person_id))? =>
+            if page
+                .service()
+                .is_requested_outside_undo(PersonId(record.person_id))? =>
         {
             State::Valid
         }

@@ -1,6 +1,5 @@
 //! The items in each state, and the look-up by tracking number.
 
-use banyan_service::internal::other_outboxes;
 use banyan_wire::v1::{self, OutboxState as State};
 use maud::{Markup, html};
 
@@ -46,7 +45,7 @@ const fn count(status: &v1::OutboxStatus, state: State) -> Option<u64> {
 
 /// Says that the office's outbox is on a node that this one cannot ask.
 pub(crate) fn away_notice(page: &Page) -> Option<Markup> {
-    let nodes = other_outboxes(page.service(), page.actor());
+    let nodes = page.service().other_outboxes(page.actor());
     let text = page.tf(
         "outbox.away",
         &[&nodes.join(", "), &page.service().facts.name],

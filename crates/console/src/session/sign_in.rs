@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect, Response};
-use banyan_oidc::internal::{authenticate_with, revalidate};
+use banyan_oidc::internal::authenticate_with;
 use banyan_oidc::{Account, Provider, ProviderError, Providers, Realm, Secret, TokenError};
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::{Code, Kind};
@@ -170,7 +170,7 @@ impl SignIn {
             }
         }
         // The provider may have withdrawn the token's signing key.
-        match revalidate(provider, &tokens.account).await {
+        match provider.revalidate(&tokens.account).await {
             Ok(()) => self.resolve(&tokens.account).map(Some),
             Err(TokenError::Unavailable) => Err(UNAVAILABLE),
             Err(_) => {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use banyan_objects::internal::open_objects;
 use banyan_objects::{Keys, Location, Objects, OpenError, SiteConfig};
 use banyan_topology::{SiteRole, Topology};
 use serde::Deserialize;
@@ -85,7 +84,7 @@ impl ImageSettings {
     }
 
     pub(crate) fn open(&self) -> Result<Objects, OpenError> {
-        open_objects(&self.sites, Keys::load(&self.key_file)?, &self.ca_files)
+        Objects::open_trusting(&self.sites, Keys::load(&self.key_file)?, &self.ca_files)
     }
 
     pub(super) fn to_json(&self) -> serde_json::Value {

@@ -95,17 +95,15 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
     }
 
     fn run_task(&self, task: CardTask) -> BoxFuture<'static, Result<CardTaskResult, String>> {
-        let running = banyan_service::internal::run_for_leader(self.parts.clone().into(), task);
+        let running = Service::from(self.parts.clone()).run_for_leader(task);
         AbortOnDropHandle::new(self.runtime.spawn(running))
             .map(|result| result.unwrap_or_else(|_| Err("internal error".to_owned())))
             .boxed()
     }
 
     fn exchange(&self, from: NodeId, request: ExchangeRequest) -> Option<ExchangeReply> {
-        let service = self.parts.clone().into();
-        Some(banyan_service::internal::answer_probe(
-            &service, from, request,
-        ))
+        let service = Service::from(self.parts.clone());
+        Some(service.answer_probe(from, request))
     }
 
     fn ship(

@@ -204,7 +204,7 @@ pub(crate) fn context_of(
     let context = extensions.get::<CallContext>().ok_or_else(missing)?;
     let mut context = context.clone();
     if let Some(TransferBegan(began)) = extensions.get() {
-        banyan_service::internal::postpone(&mut context, began.elapsed());
+        context.postpone(began.elapsed());
     }
     Ok((context, extensions.get().map(Counter::count)))
 }

@@ -172,9 +172,9 @@ impl Node {
         let services = Arc::new(started.service_parts(&parts));
         let mut service = Service::new(services, images);
         let period = started.config.checks.objects_period;
-        banyan_service::internal::set_check_period(&mut service, period);
+        service.set_check_period(period);
         if let Some((client, settings)) = matcher.zip(started.config.abis.as_ref()) {
-            banyan_service::internal::set_matcher(&mut service, client, settings.concurrency);
+            service = service.with_matcher(client, settings.concurrency);
         }
         let service = service.with_backups(started.backups.agent());
         let service = service
@@ -305,7 +305,7 @@ impl Node {
                 tracing::warn!(%error, "cannot save the staleness bound");
             }
             // This waits for a rotation, whose token may hang.
-            if let Err(cause) = banyan_storage::internal::repair_key_ring(&stores) {
+            if let Err(cause) = stores.repair_key_ring() {
                 tracing::error!(cause, "a damaged copy of the key ring was not replaced");
             }
             drop(users);
@@ -486,7 +486,7 @@ impl Node {
                 readings::refresh_backups(&metrics, agent.as_deref());
                 metrics.set_health(&service.health());
                 service.measure_outbox();
-                banyan_service::internal::measure_forecast(&service);
+                service.measure_forecast();
                 readings::refresh(&metrics, &consensus, &stores, &policy);
             }),
             readiness: Arc::clone(&self.readiness),

@@ -65,11 +65,8 @@ pub(super) fn refresh(
 
 pub(super) fn refresh_backups(metrics: &Metrics, agent: Option<&banyan_backup::Agent>) {
     metrics.set_backup_lag(agent.map_or([f64::INFINITY; 2], |agent| agent.lag()));
-    let limit = agent.map(banyan_backup::internal::lag_limit);
-    banyan_service::internal::set_backup_lag_limit(
-        metrics,
-        limit.unwrap_or_default().as_secs_f64(),
-    );
+    let limit = agent.map(banyan_backup::Agent::lag_limit);
+    metrics.set_backup_lag_limit(limit.unwrap_or_default().as_secs_f64());
     metrics.set_backup_age(agent.map_or(f64::INFINITY, |agent| agent.backup_age()));
 }
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use banyan_backup::internal::{Recovery, RecoveryFailure, stored_target};
+use banyan_backup::internal::{Recovery, RecoveryFailure};
 use banyan_backup::{Repository, Settings};
 use banyan_consensus::network::probe;
 use banyan_consensus::recovery::{self, Remains};
@@ -98,26 +98,55 @@ impl Survivor {
         Ok(self.remains.judge(self.node, lost)?)
     }
 
-    /// Makes this node the only voter of a new incarnation, and returns where that begins. It first
-    /// continues with what the archive has beyond its log. Blocks.
-    ///
-    /// # Errors
-    /// As [`recovery::begin_anew`]. A source that needs an operator's decision is reported as
-    /// [`recovery::RecoveryError::Disk`].
-    pub fn begin_anew(&self, lost: &BTreeSet<NodeId>) -> Result<Position, SurvivorError> {
-        let begun = recover(self, lost, &RecoveryOptions::default());
-        begun.map(|it| it.0).map_err(|error| {
-            let other = |error| recovery::RecoveryError::Disk(std::io::Error::other(error)).into();
-            error.downcast().unwrap_or_else(other)
-        })
-    }
-
     /// Lets go of the data directory.
     pub fn close(self) {
         let closed = self.stores.closed();
         drop(self.stores);
         // A process that ends before would tear RocksDB down under databases that are still closing.
         let _ = closed.wait(super::assembly::STORES_CLOSE_MAX);
+    }
+
+    /// Recovers from this node. Returns where the new incarnation begins, and the report. Blocks.
+    ///
+    /// # Errors
+    /// A [`SurvivorError`], or a `BackupError` about the other sources.
+    pub fn recover(
+        &self,
+        lost: &BTreeSet<NodeId>,
+        options: &RecoveryOptions,
+    ) -> anyhow::Result<(Position, RestoredState)> {
+        self.judge(lost)?;
+        let Self {
+            config,
+            stores,
+            remains,
+            ..
+        } = self;
+        let disks = options.disks.iter().map(|path| disk_source(config, path));
+        let disks = disks.collect::<Result<Vec<_>, _>>()?;
+        let runtime = runtime("recovery", 2).map_err(SurvivorError::from)?;
+        let others = remains.members.values().filter(|it| it.node != self.node);
+        // Without certificates, the report lists every other member as unread.
+        let running = PemFiles::read(config.tls()).peer_tls().map(|tls| {
+            let cluster = config.topology().cluster().to_owned();
+            runtime.block_on(probe(cluster, tls, others.cloned().collect()))
+        });
+        let recovery = Recovery {
+            stores,
+            options: &store_options(config),
+            identity: &identity(config),
+            remains,
+            lost,
+            repository: repository_of(config.backup.as_ref(), stores),
+            disks: &disks,
+            running: &running.unwrap_or_default(),
+            discard_later: options.discard_later,
+            dry_run: options.dry_run,
+        };
+        runtime.block_on(recovery.run()).map_err(|it| match it {
+            RecoveryFailure::Membership(error) => SurvivorError::from(error).into(),
+            RecoveryFailure::Source(error) => error.into(),
+        })
     }
 }
 
@@ -132,58 +161,14 @@ pub struct RecoveryOptions {
     pub dry_run: bool,
 }
 
-/// Recovers from a survivor. Returns where the new incarnation begins, and the report. Blocks.
-///
-/// # Errors
-/// A [`SurvivorError`], or a `BackupError` about the other sources.
-pub fn recover(
-    survivor: &Survivor,
-    lost: &BTreeSet<NodeId>,
-    options: &RecoveryOptions,
-) -> anyhow::Result<(Position, RestoredState)> {
-    survivor.judge(lost)?;
-    let Survivor {
-        config,
-        stores,
-        remains,
-        ..
-    } = survivor;
-    let disks = options.disks.iter().map(|path| disk_source(config, path));
-    let disks = disks.collect::<Result<Vec<_>, _>>()?;
-    let runtime = runtime("recovery", 2).map_err(SurvivorError::from)?;
-    let others = remains
-        .members
-        .values()
-        .filter(|it| it.node != survivor.node);
-    // Without certificates, the report lists every other member as unread.
-    let running = PemFiles::read(config.tls()).peer_tls().map(|tls| {
-        let cluster = config.topology().cluster().to_owned();
-        runtime.block_on(probe(cluster, tls, others.cloned().collect()))
-    });
-    let recovery = Recovery {
-        stores,
-        options: &store_options(config),
-        identity: &identity(config),
-        remains,
-        lost,
-        repository: repository_of(config.backup.as_ref(), stores),
-        disks: &disks,
-        running: &running.unwrap_or_default(),
-        discard_later: options.discard_later,
-        dry_run: options.dry_run,
-    };
-    runtime.block_on(recovery.run()).map_err(|it| match it {
-        RecoveryFailure::Membership(error) => SurvivorError::from(error).into(),
-        RecoveryFailure::Source(error) => error.into(),
-    })
-}
-
 fn repository_of(settings: Option<&Settings>, stores: &Stores) -> Result<Repository, String> {
     if stores.is_test_copy() {
         return Err("a test copy has none".into());
     }
     let settings = settings.ok_or("this node has no [backup] section")?;
-    let target = stored_target(settings, stores).map_err(|it| it.to_string())?;
+    let target = settings
+        .stored_target(stores)
+        .map_err(|it| it.to_string())?;
     let target = target.ok_or("this node knows of no repository")?;
     Repository::open(target, &settings.key_file).map_err(|it| it.to_string())
 }

@@ -9,9 +9,7 @@ use std::time::{Duration, Instant};
 use banyan_consensus::{Member, StartError as ConsensusError};
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::metrics::Metrics;
-use banyan_storage::internal::{
-    is_encrypted, is_repair_deferred, replacement, resume_repair, state_damage,
-};
+use banyan_storage::internal::{is_encrypted, is_repair_deferred, replacement, resume_repair};
 use banyan_storage::{Fault, FaultCell, OpenError, drill_full_until, needs_repair};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -254,7 +252,7 @@ impl Remedy {
 /// The fault behind a storage failure of consensus. A failed read of a damaged state is not sticky,
 /// so such a state is blamed unless a store has recorded a fault.
 pub(super) fn fault_behind(faults: &FaultCell, cause: &str) -> Option<Fault> {
-    let of_state = || state_damage(faults).map(|_| Fault::new(STATE, cause));
+    let of_state = || faults.state_damage().map(|_| Fault::new(STATE, cause));
     faults.get().or_else(of_state)
 }
 
@@ -264,8 +262,6 @@ fn drill_end_ms(config: &NodeConfig) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use banyan_storage::internal::report_read;
-
     use super::*;
 
     #[test]
@@ -273,7 +269,7 @@ mod tests {
         let faults = FaultCell::default();
         let blamed = |cause: &str| fault_behind(&faults, cause).map(|it| it.store);
         assert_eq!(blamed("state store has failed"), None);
-        report_read(&faults, Fault::damage(STATE, "wrong checksum"));
+        faults.report_read(Fault::damage(STATE, "wrong checksum"));
         assert_eq!(blamed("no snapshot"), Some(STATE));
         faults.set(Fault::new("log", "sync failed"));
         assert_eq!(blamed("state store has failed"), Some("log"));

@@ -16,7 +16,7 @@ use banyan_service::Service;
 use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::cluster::plan::member;
 use banyan_service::jobs::{Job, Outcome, Placement};
-use banyan_storage::internal::{defer_repair, may_repair, resume_repair, state_damage};
+use banyan_storage::internal::{defer_repair, may_repair, resume_repair};
 use banyan_storage::{Fault, FirstStart, OpenError, Setting, Stores, VerifiedCheckpoint};
 use tokio::time::sleep;
 
@@ -103,7 +103,7 @@ pub(super) fn job(config: &NodeConfig) -> Job {
 
 async fn replace_while_serving(service: &Service, config: &NodeConfig) -> Result<Outcome, String> {
     let stores = &service.stores;
-    if state_damage(&stores.fault()).is_none() || donors(config).is_empty() {
+    if stores.fault().state_damage().is_none() || donors(config).is_empty() {
         return Ok(Outcome::Idle);
     }
     let (files, owned) = (PemFiles::resource(config.tls()), config.clone());

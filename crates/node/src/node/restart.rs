@@ -11,10 +11,9 @@ use std::time::Duration;
 
 use banyan_io::blocking::Resource;
 use banyan_objects::Keys;
-use banyan_objects::internal::keys_of;
 use banyan_service::Service;
 use banyan_service::clock::SharedClock;
-use banyan_service::internal::{Files, RESTART_CHECK, observe_files, observe_hung_files};
+use banyan_service::internal::{Files, RESTART_CHECK};
 use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_storage::check_master_key;
 use banyan_storage::internal::check_directory;
@@ -41,12 +40,12 @@ pub(super) fn job(running: &NodeConfig) -> Job {
             let (running, service) = (Arc::clone(running), run.service.clone());
             Box::pin(async move {
                 let name = format!("files and hosts named in {}", running.file().display());
-                let check = move || observe_files(&service, read_files(&service, &running));
+                let check = move || service.observe_files(read_files(&service, &running));
                 let checked = Resource::new(name, 1).run_within(TIMEOUT, check).await;
                 checked
                     .map(|()| Outcome::Done)
                     .map_err(|it| it.to_string())
-                    .inspect_err(|cause| observe_hung_files(run.service, cause.clone()))
+                    .inspect_err(|cause| run.service.observe_hung_files(cause.clone()))
             })
         },
     )
@@ -63,7 +62,7 @@ fn read_files(service: &Service, running: &NodeConfig) -> Files {
     match NodeConfig::load(running.file()) {
         Ok(loaded) => {
             match would_start(service, running, &loaded.config) {
-                Ok(it) => files.image_keys = it.images.map(|it| keys_of(&it).clone()),
+                Ok(it) => files.image_keys = it.images.map(|it| it.keys().clone()),
                 Err(cause) => files.fault = Some(cause),
             }
             files.topology = Some(loaded.config.topology().clone());
@@ -90,7 +89,7 @@ fn would_start(
         return Err(format!("{file} now names another node.data_dir"));
     }
     check_directory(directory, &identity(running))?;
-    banyan_storage::internal::repair_key_ring(&service.stores)?;
+    service.stores.repair_key_ring()?;
     let features = service
         .stores
         .state

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_domain::NodeId;
 use banyan_issuance::images::generated;
-use banyan_service::internal::{Row, Standing, Table, forecast};
+use banyan_service::internal::{Row, Standing, Table};
 use banyan_topology::SurvivalGoal;
 use banyan_wire::json::token;
 use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
@@ -241,13 +241,14 @@ impl Lab {
                     };
                     (NodeId(id), row)
                 });
-            let expected = forecast(&Table {
+            let expected = Table {
                 goal: SurvivalGoal::Site,
                 leader: NodeId(leader as u64 + 1),
                 voter_sets: vec![[1, 2, 3].map(NodeId).into()],
                 rows: rows.collect(),
                 needs_matcher: false,
-            });
+            }
+            .forecast();
             let reported = statuses[leader].forecast.clone();
             reported.filter(|it| is_complete(&evidence) && *it == expected)
         })

@@ -3,7 +3,6 @@
 use std::fs;
 use std::time::Duration;
 
-use banyan_backup::internal::open_for_probe;
 use banyan_backup::{Agent, Replica, Schedule, Settings};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_service::Service;
@@ -183,7 +182,7 @@ fn a_voter_that_is_behind_does_not_blame_the_repository() {
         "{survey:?}"
     );
     assert_eq!(behind.status().conflict, None);
-    let opened = cluster.run(open_for_probe(&behind)).unwrap().unwrap();
+    let opened = cluster.run(behind.open_for_probe()).unwrap().unwrap();
     assert!(!opened.is_own);
 }
 

@@ -90,11 +90,7 @@ fn the_replicated_province_outranks_the_topology_file() {
     let mut api = Api::start(4, "");
     let service = api.cluster.nodes[0].as_ref().unwrap().service().unwrap();
     eventually("the sites are replicated", || {
-        (banyan_consensus::internal::facts(&service.consensus)
-            .members
-            .len()
-            == 4)
-            .then_some(())
+        (service.consensus.facts().members.len() == 4).then_some(())
     });
     let file = api.cluster.folder.path().join("topology.toml");
     let edited = std::fs::read_to_string(&file)

@@ -1,7 +1,6 @@
 //! Creates, reads, updates, deletes and merges persons.
 
 use banyan_domain::{CommandName, DocumentKind, PersonId};
-use banyan_service::internal::may_confirm_deletion;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, DraftKind, LegalBasis, command::Kind};
 use serde::{Deserialize, Serialize};
@@ -159,11 +158,9 @@ fn confirmation(request: &Request, person: &Person) -> Result<Option<v1::Command
         .as_ref()
         .and_then(|it| DocumentKind::from_code(it.kind));
     let decides = document.is_some_and(|it| it.carries(CommandName::VoidRecord))
-        && may_confirm_deletion(
-            &request.service,
-            request.actor(),
-            PersonId(record.person_id),
-        )?;
+        && request
+            .service
+            .may_confirm_deletion(request.actor(), PersonId(record.person_id))?;
     Ok(decides.then_some(command))
 }
 

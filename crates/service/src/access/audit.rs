@@ -8,7 +8,6 @@ use std::ops::{Range, RangeInclusive};
 
 use banyan_domain::{AuditRecord, Decision, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
-use banyan_storage::internal::{has_work_index, last_entry_by};
 use banyan_wire::v1::{AuditEntry, ErrorDetail, ListAuditRequest, ListAuditResponse};
 use tokio::time::Instant;
 
@@ -117,9 +116,9 @@ impl Scan {
                 }
                 None if self.persons.is_empty()
                     && !self.principal.is_empty()
-                    && has_work_index(view)? =>
+                    && view.has_work_index()? =>
                 {
-                    let Some(latest) = last_entry_by(view, &self.principal, last)? else {
+                    let Some(latest) = view.last_entry_by(&self.principal, last)? else {
                         break;
                     };
                     before = before.min((latest + 1, 0));

@@ -172,7 +172,7 @@ impl<'a> Chains<'a> {
             }
         }
         let describe = |(site, reported_until_ms): (String, i64)| UnreportedSite {
-            title: crate::cluster::sites::site_title(self.0, &site),
+            title: self.0.site_title(&site),
             province: self.0.site_named(&site).unwrap_or_default().province,
             site,
             reported_until_ms,

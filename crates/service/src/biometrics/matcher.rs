@@ -31,22 +31,14 @@ impl Default for Matcher {
 }
 
 impl Service {
-    /// Lets this node run biometric checks.
+    /// Lets this node run biometric checks, `concurrency` of them at once.
     #[must_use]
-    pub fn with_matcher(mut self, client: Option<Arc<Client>>) -> Self {
+    pub fn with_matcher(mut self, client: Client, concurrency: usize) -> Self {
         self.matcher = Arc::new(Matcher {
-            client,
+            client: Some(Arc::new(client)),
+            concurrency,
             ..Default::default()
         });
         self
     }
-}
-
-/// Like [`Service::with_matcher`], with a configured concurrency.
-pub fn set_matcher(service: &mut Service, client: Client, concurrency: usize) {
-    service.matcher = Arc::new(Matcher {
-        client: Some(Arc::new(client)),
-        concurrency,
-        ..Default::default()
-    });
 }

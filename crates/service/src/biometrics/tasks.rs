@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use banyan_abis_client::internal::url_of;
 use banyan_domain::Position;
 use banyan_domain::cards::{BiometricFinding, Card, CardView as _};
 use banyan_wire::cards::finding_to_wire;
@@ -45,7 +44,7 @@ async fn on_follower(
     let applied = gallery.service.stores.state.applied()?.position;
     let task = kind(MatcherTask {
         enrolment,
-        matcher_url: url_of(gallery.client).to_owned(),
+        matcher_url: gallery.client.url().to_owned(),
         term: applied.term,
         position: applied.index,
     });
@@ -74,7 +73,7 @@ pub(crate) async fn screen_for_leader(
 /// capture would be ignored.
 async fn leaders_gallery<'a>(service: &'a Service, task: &MatcherTask) -> Result<Gallery<'a>> {
     let gallery = Gallery::configured(service)?;
-    if url_of(gallery.client) != task.matcher_url {
+    if gallery.client.url() != task.matcher_url {
         return Err(unavailable(
             "this voter's abis.url differs from the leader's",
         ));

@@ -8,14 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_backup::internal::{Rotation, report_losses};
+use banyan_backup::internal::Rotation;
 use banyan_domain::attachments::{AttachmentId, Hour};
 use banyan_domain::cards::{CardId, CardKey, CardView as _};
 use banyan_domain::internal::{image_cutoff, kept_captures};
 use banyan_domain::policy::Denial;
 use banyan_domain::{PersonId, Role, Timestamp, VersionNumber, View as _, ViewFault};
 use banyan_objects::{Error, Objects};
-use banyan_storage::internal::expired_since;
 use banyan_storage::{ReadView, Series};
 use banyan_wire::attachments;
 use banyan_wire::cards::{FILES_PER_PAGE, object_name, page_prefix};
@@ -187,9 +186,11 @@ fn pages(view: &ReadView) -> Result<impl Iterator<Item = u64> + use<>, ViewFault
         .map(|id| id / FILES_PER_PAGE))
 }
 
-/// Sets the time within which the job checks the copies of every image.
-pub fn set_check_period(service: &mut Service, period: Duration) {
-    service.check_period = period;
+impl Service {
+    /// Sets the time within which the job checks the copies of every image.
+    pub fn set_check_period(&mut self, period: Duration) {
+        self.check_period = period;
+    }
 }
 
 /// The daily job. It takes the newest pages, those with expired images, and a day's share of the
@@ -248,7 +249,7 @@ impl Round {
             let (total, cleared) = (kinds.iter().map(Vec::len).sum::<usize>(), self.cleared);
             let mut due = BTreeSet::from_iter(kinds.map(|it| pages_of_day(it, rotation)).concat());
             self.is_complete = due.len() == total;
-            let expiry = |view: &ReadView| Ok((image_cutoff(view)?, expired_since(view, cleared)?));
+            let expiry = |view: &ReadView| Ok((image_cutoff(view)?, view.expired_since(cleared)?));
             let (cutoff, expired) = service.read_local(expiry).map_err(failed)?;
             due.extend(expired.iter().map(|it| it.get() / FILES_PER_PAGE));
             (self.pages, self.cutoff) = (Some(Vec::from_iter(due)), cutoff);
@@ -287,7 +288,7 @@ impl Round {
 /// A repository that fails accepts none, and collection continues.
 async fn report(service: &Service, lost: Vec<String>) -> Vec<String> {
     match &service.backups {
-        Some(agent) if !lost.is_empty() => report_losses(agent, lost.clone()).await.unwrap_or(lost),
+        Some(agent) if !lost.is_empty() => agent.report_losses(lost.clone()).await.unwrap_or(lost),
         _ => lost,
     }
 }

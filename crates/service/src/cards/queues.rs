@@ -9,7 +9,7 @@ use banyan_domain::{
     AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
-use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
+use banyan_storage::internal::WorkRange;
 use banyan_wire::cards::given;
 use banyan_wire::person::{date_from_wire, date_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -103,14 +103,14 @@ impl Query {
         if matches!(own, Some(AreaCode::Ward(_) | AreaCode::District(_)))
             && named.is_none()
             && self.states.iter().all(|it| it.is_open())
-            && has_work_index(view)?
+            && view.has_work_index()?
         {
             let range = WorkRange {
                 queues: self.states.iter().copied().map(WorkQueue::Cards).collect(),
                 from: None,
                 before: self.before,
             };
-            let places = work_localities(view, &Area::new(units, own))?;
+            let places = view.work_localities(&Area::new(units, own))?;
             let from = self.from.map_or((None, 0), |(day, id)| (Some(day), id.0));
             let found = range
                 .first(view, &places, from, self.limit + 1)?

@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_consensus::Member;
-use banyan_consensus::internal as consensus;
 use banyan_domain::NodeId;
 use banyan_wire::internal_v1::card_task::Kind;
 use banyan_wire::internal_v1::{CardTask, CardTaskResult};
@@ -70,7 +69,7 @@ pub(crate) async fn delegate(
     };
     let (own, task) = (service.facts.id, CardTask { kind: Some(kind) });
     let result = tokio::select! {
-        result = consensus::delegate(&service.consensus, own, &follower, task, within) => result,
+        result = service.consensus.delegate(own, &follower, task, within) => result,
         result = unfit => result,
     };
     if let Err(cause) = &result {
@@ -83,27 +82,29 @@ pub(crate) async fn delegate(
     result.ok()
 }
 
-/// Runs a task that another voter has sent.
-#[must_use]
-pub fn run_for_leader(
-    service: Service,
-    task: CardTask,
-) -> BoxFuture<'static, Result<CardTaskResult, String>> {
-    Box::pin(async move {
-        let none = |()| Vec::new();
-        let findings = match task.kind.ok_or("the task is of an unknown kind")? {
-            Kind::Store(request) => super::images::check_and_store(&service, &request)
-                .await
-                .map(none),
-            Kind::Enrol(task) => Box::pin(biometrics::tasks::enrol_for_leader(&service, &task))
-                .await
-                .map(none),
-            Kind::Screen(task) => {
-                Box::pin(biometrics::tasks::screen_for_leader(&service, &task)).await
-            }
-        };
-        let findings = findings.map_err(|error| error.message)?;
-        service.metrics.matching.tasks.inc();
-        Ok(CardTaskResult { findings })
-    })
+impl Service {
+    /// Runs a task that another voter has sent.
+    #[must_use]
+    pub fn run_for_leader(
+        self,
+        task: CardTask,
+    ) -> BoxFuture<'static, Result<CardTaskResult, String>> {
+        Box::pin(async move {
+            let none = |()| Vec::new();
+            let findings = match task.kind.ok_or("the task is of an unknown kind")? {
+                Kind::Store(request) => super::images::check_and_store(&self, &request)
+                    .await
+                    .map(none),
+                Kind::Enrol(task) => Box::pin(biometrics::tasks::enrol_for_leader(&self, &task))
+                    .await
+                    .map(none),
+                Kind::Screen(task) => {
+                    Box::pin(biometrics::tasks::screen_for_leader(&self, &task)).await
+                }
+            };
+            let findings = findings.map_err(|error| error.message)?;
+            self.metrics.matching.tasks.inc();
+            Ok(CardTaskResult { findings })
+        })
+    }
 }

@@ -38,7 +38,8 @@ async fn convert(service: &Service, rate: u64) -> Result<Outcome, String> {
     };
     let (checked, stores) = (Arc::clone(&encryption), service.stores.clone());
     let check = with_master_key(service, TIMEOUT, move || {
-        banyan_storage::internal::repair_key_ring(&stores)
+        stores
+            .repair_key_ring()
             .map(|()| (changed_master_key(&checked), checked.is_settled()))
     });
     let (changed, is_settled) = check.await.map_err(|it| it.to_string())??;

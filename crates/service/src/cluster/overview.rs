@@ -7,7 +7,6 @@ use banyan_domain::NodeId;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::{admin, drill_reports, history};
-use crate::health::forecast::stops;
 use crate::{CallContext, Service};
 
 impl Service {
@@ -54,7 +53,7 @@ pub(crate) async fn get_overview(
         let lost = request.lost_node_ids.iter().copied().map(NodeId).collect();
         let assessment = service.assessment(&service.consensus.status());
         overview.loss = assessment.map(|it| v1::Loss {
-            stops: stops(&it.table, &lost, None),
+            stops: it.table.stops(&lost, None),
             ..Default::default()
         });
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness, internal::Witnesses};
-use banyan_storage::internal::{clear_state_damage, report_read};
 use banyan_storage::{Pace, ScrubError};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
@@ -172,8 +171,8 @@ async fn scrub_state(service: &Service, rate: u64) -> Result<(), ScrubError> {
     );
     let result = Pace::run(rate, move |pace| checkpoint.scrub(pace)).await;
     match &result {
-        Ok(()) => clear_state_damage(&cell),
-        Err(ScrubError::Damaged(fault)) => drop(report_read(&cell, fault.clone())),
+        Ok(()) => cell.clear_state_damage(),
+        Err(ScrubError::Damaged(fault)) => drop(cell.report_read(fault.clone())),
         Err(_) => {}
     }
     result

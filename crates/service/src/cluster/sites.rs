@@ -6,8 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_backup::internal::target_in_use;
-use banyan_consensus::internal::{facts, member, propose_facts};
+use banyan_backup::Agent;
 use banyan_consensus::{Member, Status};
 use banyan_domain::internal::{Fault, Feature};
 use banyan_domain::{NodeId, View};
@@ -64,13 +63,6 @@ pub fn site_by_id(facts: &ClusterFacts, topology: &Topology, node: NodeId) -> Op
     })
 }
 
-/// The title of a site, or its name if it has none.
-#[must_use]
-pub fn site_title(service: &Service, name: &str) -> String {
-    let site = service.site_named(name).filter(|it| !it.title.is_empty());
-    site.map_or_else(|| name.to_owned(), |it| it.title)
-}
-
 impl Service {
     /// The topology file as it was last read.
     pub(crate) fn latest_topology(&self) -> Arc<Topology> {
@@ -89,7 +81,7 @@ impl Service {
 
     /// A member's record. Without one, that of another member of its site, or the topology's.
     pub(crate) fn site_of(&self, member: &Member) -> Option<MemberSite> {
-        let facts = facts(&self.consensus);
+        let facts = self.consensus.facts();
         let mut here = facts.members.iter().filter(|it| it.site == member.site);
         let own = here.clone().find(|it| it.node_id == member.node.get());
         match own.or_else(|| here.rfind(|it| self.is_member(it))) {
@@ -104,20 +96,20 @@ impl Service {
     }
 
     fn is_member(&self, site: &MemberSite) -> bool {
-        member(&self.consensus, NodeId(site.node_id)).is_some()
+        self.consensus.member(NodeId(site.node_id)).is_some()
     }
 
     /// The site of a present or former member.
     pub(crate) fn site_of_node(&self, node: NodeId) -> Option<MemberSite> {
-        match member(&self.consensus, node) {
+        match self.consensus.member(node) {
             Some(member) => self.site_of(&member),
-            None => site_by_id(&facts(&self.consensus), &self.facts.topology, node),
+            None => site_by_id(&self.consensus.facts(), &self.facts.topology, node),
         }
     }
 
     /// The members that have no record.
     fn unrecorded<'a>(&self, status: &'a Status) -> impl Iterator<Item = &'a Member> {
-        let facts = facts(&self.consensus);
+        let facts = self.consensus.facts();
         let members = status.members.values().map(|it| &it.member);
         members.filter(move |member| {
             let found = facts
@@ -141,12 +133,12 @@ impl Service {
         if !Feature::ClusterFacts.is_on(self.read_local(View::features)?) {
             return Ok(false);
         }
-        let (status, known) = (self.consensus.status(), facts(&self.consensus));
+        let (status, known) = (self.consensus.status(), self.consensus.facts());
         let mut members =
             Vec::from_iter(self.unrecorded(&status).filter_map(|it| self.site_of(it)));
         members.extend(given.filter(|it| !known.members.contains(it)));
         let place = |it: &BackupTarget| (it.url.clone(), it.endpoint.clone(), it.region.clone());
-        let in_use = self.backups.as_deref().and_then(target_in_use);
+        let in_use = self.backups.as_deref().and_then(Agent::target_in_use);
         let repository =
             in_use.filter(|it| Some(place(it)) != known.repository.as_ref().map(place));
         let update = ClusterFacts {
@@ -156,7 +148,7 @@ impl Service {
         if update == ClusterFacts::default() {
             return Ok(false);
         }
-        let proposed = Box::pin(propose_facts(&self.consensus, update, RECORD_TIMEOUT)).await;
+        let proposed = Box::pin(self.consensus.propose_facts(update, RECORD_TIMEOUT)).await;
         proposed
             .map(|()| true)
             .map_err(|error| errors::propose_detail(&error))
@@ -164,7 +156,7 @@ impl Service {
 
     /// Refuses a new member whose site already has members with another role or province.
     pub(super) fn check_site(&self, wanted: &MemberSite) -> Result<(), ErrorDetail> {
-        let facts = facts(&self.consensus);
+        let facts = self.consensus.facts();
         let mut here = facts
             .members
             .iter()
@@ -179,6 +171,13 @@ impl Service {
             other.node, other.site
         );
         Err(ErrorDetail::new(Code::MembershipMismatch, text))
+    }
+
+    /// The title of a site, or its name if it has none.
+    #[must_use]
+    pub fn site_title(&self, name: &str) -> String {
+        let site = self.site_named(name).filter(|it| !it.title.is_empty());
+        site.map_or_else(|| name.to_owned(), |it| it.title)
     }
 }
 

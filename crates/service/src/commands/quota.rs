@@ -13,7 +13,7 @@ use banyan_domain::{
     Timestamp, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
-use banyan_storage::internal::{first_index_since, registers, visit_registrations};
+use banyan_storage::internal::registers;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
@@ -147,7 +147,7 @@ impl RegistrationQuota {
         let (units, first) = (view.units()?.on(day), day.midnight_in_viet_nam());
         // After a rewind of the time, the range can include other days.
         let today = first..=view.applied()?.map_or(first, |it| it.time);
-        visit_registrations(view, first_index_since(view, first)?, |area, it| {
+        view.visit_registrations(view.first_index_since(first)?, |area, it| {
             if today.contains(&it.time) && has_reserved_pin(view, it) != Ok(true) {
                 let areas = of_provinces.entry(units.province_around(area)).or_default();
                 let sent = self.sent_by(&it.actor.principal, it.key);

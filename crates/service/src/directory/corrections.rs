@@ -5,7 +5,7 @@ use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{Actor, PersonId, PersonVersion, Pin, View as _};
-use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
+use banyan_storage::internal::WorkRange;
 use banyan_wire::cards::given;
 use banyan_wire::directory::correction_to_wire;
 use banyan_wire::person::{name_to_wire, pin_to_wire};
@@ -90,8 +90,8 @@ fn open_in_area(
     let (units, area) = (reading.units()?, actor.role.area());
     let (mut page, mut records, mut examined) = (Page::default(), Vec::new(), 0);
     reading.read(|view| {
-        if area.is_some() && has_work_index(view)? {
-            let places = work_localities(view, &Area::new(units, area))?;
+        if area.is_some() && view.has_work_index()? {
+            let places = view.work_localities(&Area::new(units, area))?;
             let found = WorkRange::of(WorkQueue::Corrections).first(
                 view,
                 &places,

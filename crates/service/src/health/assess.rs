@@ -137,7 +137,7 @@ impl Service {
             let time = banyan_wire::json::timestamp(not_after.saturating_mul(1000));
             health.add(check, format!("{name}, {}", time.unwrap_or_default()));
         }
-        let state_damage = banyan_storage::internal::state_damage(&self.stores.fault());
+        let state_damage = self.stores.fault().state_damage();
         if let Some(damage) = seen.damage.as_ref().or(state_damage.as_ref()) {
             health.add(Check::STORE_DAMAGED, damage);
         }
@@ -216,10 +216,7 @@ impl Service {
                 Check::ACCESS_RESTORING,
                 agent.is_restoring_access().then(String::new),
             ),
-            (
-                Check::IMAGES_RESTORING,
-                banyan_backup::internal::image_progress(agent),
-            ),
+            (Check::IMAGES_RESTORING, agent.image_progress()),
         ] {
             if let Some(detail) = detail {
                 health.add(check, detail);

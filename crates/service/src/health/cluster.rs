@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::avoid_leaders;
 use banyan_consensus::{MemberStatus, Role, Status};
 use banyan_domain::NodeId;
 use banyan_domain::cards::{CardView as _, MatchingMode};
@@ -14,7 +13,7 @@ use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, 
 use tokio::time::Instant;
 
 use super::evidence::{State, failure, not_configured};
-use super::forecast::{Row, Standing, Table, describe, forecast, worse_leaders};
+use super::forecast::{Row, Standing, Table, describe};
 use super::stores::stores;
 use super::{Check, Health};
 use crate::Service;
@@ -153,8 +152,8 @@ impl Service {
 
     fn assess(&self, table: Table, key: Key) -> Assessment {
         let began = Instant::now();
-        avoid_leaders(&self.consensus, worse_leaders(&table));
-        let forecast = forecast(&table);
+        self.consensus.avoid_leaders(table.worse_leaders());
+        let forecast = table.forecast();
         let mut health = Health {
             role: Role::Leader,
             conditions: Vec::new(),

@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use banyan_backup::internal::LOSS_REPORT;
-use banyan_consensus::internal::member;
 use banyan_objects::Keys;
-use banyan_objects::internal::{key_ids, keys_of};
 use banyan_storage::internal::last_repair;
 use banyan_topology::Topology;
 use banyan_wire::v1::SharedKey;
@@ -16,7 +14,7 @@ use crate::Service;
 use crate::cluster::sites::planned_site;
 use crate::jobs::{Job, Outcome, Placement};
 
-/// The name of the job that calls [`observe_files`].
+/// The name of the job that calls [`Service::observe_files`].
 pub const RESTART_CHECK: &str = "restart-check";
 
 const MATCHER_PERIOD: Duration = Duration::from_secs(5);
@@ -39,57 +37,62 @@ pub struct Files {
     pub backup_keys: Option<Keys>,
 }
 
-/// Records the state of the node's files, and reads those that the service owns. Blocks.
-pub fn observe_files(service: &Service, files: Files) {
-    let shared = |name: &str, accepted: Vec<String>| SharedKey {
-        name: name.to_owned(),
-        current: accepted.first().cloned().unwrap_or_default(),
-        accepted,
-    };
-    let in_use = service.images.as_deref().map(|it| key_ids(keys_of(it)));
-    let dropped = files.image_keys.as_ref().map(key_ids).and_then(|on_disk| {
-        let lacking = in_use.iter().flatten().find(|it| !on_disk.contains(it))?;
-        Some(format!(
-            "images.key_file no longer has key {lacking}, which is in use"
-        ))
-    });
-    let mut keys = Vec::from_iter(in_use.map(|it| shared("images", it)));
-    keys.extend(files.backup_keys.map(|it| shared("backup", key_ids(&it))));
-    let document_key = service.document_key_ids().map(|ids| {
-        keys.extend(ids.as_ref().ok().cloned().map(|it| shared("documents", it)));
-        probe(ids.map(drop))
-    });
-    service.findings().update(|own| {
-        own.restart = probe(files.fault.or(dropped).map_or(Ok(()), Err));
-        own.document_key = document_key.unwrap_or_else(not_configured);
-        own.keys = keys;
-    });
-    let repaired_ms = last_repair(service.stores.directory());
-    #[expect(clippy::disallowed_methods, reason = "in the data directory")]
-    let has_loss_report = service.stores.directory().join(LOSS_REPORT).exists();
-    let site_mismatch = files
-        .topology
-        .as_ref()
-        .and_then(|it| site_mismatch(service, it));
-    let mut seen = service.observations();
-    seen.site_mismatch = site_mismatch;
-    seen.repaired_ms = repaired_ms;
-    seen.has_loss_report = has_loss_report;
-    seen.loopback = files.loopback.as_deref().map(plain);
-    if let Some(topology) = files.topology {
-        seen.topology = Some(topology.into());
+impl Service {
+    /// Records the state of the node's files, and reads those that the service owns. Blocks.
+    pub fn observe_files(&self, files: Files) {
+        let shared = |name: &str, accepted: Vec<String>| SharedKey {
+            name: name.to_owned(),
+            current: accepted.first().cloned().unwrap_or_default(),
+            accepted,
+        };
+        let in_use = self.images.as_deref().map(|it| it.keys().ids());
+        let dropped = files
+            .image_keys
+            .as_ref()
+            .map(Keys::ids)
+            .and_then(|on_disk| {
+                let lacking = in_use.iter().flatten().find(|it| !on_disk.contains(it))?;
+                Some(format!(
+                    "images.key_file no longer has key {lacking}, which is in use"
+                ))
+            });
+        let mut keys = Vec::from_iter(in_use.map(|it| shared("images", it)));
+        keys.extend(files.backup_keys.map(|it| shared("backup", it.ids())));
+        let document_key = self.document_key_ids().map(|ids| {
+            keys.extend(ids.as_ref().ok().cloned().map(|it| shared("documents", it)));
+            probe(ids.map(drop))
+        });
+        self.findings().update(|own| {
+            own.restart = probe(files.fault.or(dropped).map_or(Ok(()), Err));
+            own.document_key = document_key.unwrap_or_else(not_configured);
+            own.keys = keys;
+        });
+        let repaired_ms = last_repair(self.stores.directory());
+        #[expect(clippy::disallowed_methods, reason = "in the data directory")]
+        let has_loss_report = self.stores.directory().join(LOSS_REPORT).exists();
+        let site_mismatch = files
+            .topology
+            .as_ref()
+            .and_then(|it| site_mismatch(self, it));
+        let mut seen = self.observations();
+        seen.site_mismatch = site_mismatch;
+        seen.repaired_ms = repaired_ms;
+        seen.has_loss_report = has_loss_report;
+        seen.loopback = files.loopback.as_deref().map(plain);
+        if let Some(topology) = files.topology {
+            seen.topology = Some(topology.into());
+        }
+    }
+
+    /// Records that the node's files cannot be read, so that a restart would hang too.
+    pub fn observe_hung_files(&self, cause: String) {
+        self.findings()
+            .update(|own| own.restart = probe(Err(cause)));
     }
 }
 
-/// Records that the node's files cannot be read, so that a restart would hang too.
-pub fn observe_hung_files(service: &Service, cause: String) {
-    service
-        .findings()
-        .update(|own| own.restart = probe(Err(cause)));
-}
-
 fn site_mismatch(service: &Service, topology: &Topology) -> Option<String> {
-    let own = member(&service.consensus, service.facts.id)?;
+    let own = service.consensus.member(service.facts.id)?;
     let (planned, known) = (planned_site(topology, &own)?, service.site_of(&own)?);
     let detail = format!("the membership has {} {}", known.role, known.province);
     let differs = (planned.role, planned.province) != (known.role, known.province);

@@ -58,91 +58,6 @@ pub enum Standing {
     Out,
 }
 
-/// Predicts the loss of each site that has a voter or an image store, and of each voter if that is
-/// the goal. Losing a province stops only that province.
-#[must_use]
-pub fn forecast(table: &Table) -> Forecast {
-    let now = stops(table, &BTreeSet::new(), None);
-    let loss = |lost: &str, covered, nodes: BTreeSet<NodeId>, site| {
-        let mut stops = stops(table, &nodes, site);
-        stops.retain(|stop| !now.iter().any(|known| implies(known, stop)));
-        Loss {
-            lost: lost.to_owned(),
-            covered,
-            stops,
-        }
-    };
-    let mut sites = BTreeSet::from_iter(table.voters().map(|(_, row)| row.site.as_str()));
-    sites.extend(table.image_sites());
-    let mut losses = Vec::from_iter(sites.into_iter().map(|site| {
-        let nodes = table.rows.iter().filter(|(_, row)| row.site == site);
-        let covered = table.goal == SurvivalGoal::Site;
-        loss(site, covered, nodes.map(|it| *it.0).collect(), Some(site))
-    }));
-    if table.goal == SurvivalGoal::Node {
-        let voters = table.voters();
-        losses.extend(voters.map(|(id, row)| loss(&row.name, true, [id].into(), None)));
-    }
-    let mut forecast = Forecast {
-        verdict: 0,
-        now,
-        losses,
-    };
-    let is_known = |stop: &Stop| stop.certainty() != Certainty::Unknown;
-    let worst = breaches(&forecast).map(|(_, stop)| is_known(stop)).max();
-    forecast.set_verdict(match worst {
-        Some(true) => Verdict::NotHeld,
-        Some(false) => Verdict::Unknown,
-        None => Verdict::Held,
-    });
-    forecast
-}
-
-/// Everything that would not work without these nodes and, if one is named, a site's image store.
-#[must_use]
-pub fn stops(table: &Table, lost: &BTreeSet<NodeId>, lost_site: Option<&str>) -> Vec<Stop> {
-    let [mut stops, doubts] = [true, false].map(|is_hopeful| {
-        let outage = Outage {
-            table,
-            lost,
-            lost_site,
-            is_hopeful,
-        };
-        outage.stops()
-    });
-    for mut doubt in doubts {
-        if !stops.iter().any(|it| is_same(it, &doubt)) {
-            doubt.set_certainty(Certainty::Unknown);
-            stops.push(doubt);
-        }
-    }
-    stops
-}
-
-/// The voters that could not lead now, or under which a service would stop that works now.
-#[must_use]
-pub fn worse_leaders(table: &Table) -> BTreeSet<NodeId> {
-    let lost = BTreeSet::new();
-    let outage = Outage {
-        table,
-        lost: &lost,
-        lost_site: None,
-        is_hopeful: true,
-    };
-    let (voters, now) = (
-        BTreeSet::from_iter(outage.survivors()),
-        outage.services(&[table.leader]),
-    );
-    // A province that loses its line to the leader still writes through a relay.
-    let is_new = |stop: &Stop| {
-        stop.service() != ClusterService::Replication && !now.iter().any(|it| is_same(it, stop))
-    };
-    let is_worse = |node: &NodeId| {
-        !outage.can_lead(*node, &voters) || outage.services(&[*node]).iter().any(is_new)
-    };
-    voters.iter().copied().filter(is_worse).collect()
-}
-
 /// Whether the survival goal rules out this stop after this loss.
 pub(crate) fn is_promised(loss: &Loss, stop: &Stop) -> bool {
     use ClusterService::{Replication, Restart};
@@ -231,6 +146,92 @@ impl Table {
             }
         }
         sites
+    }
+
+    /// Predicts the loss of each site that has a voter or an image store, and of each voter if that
+    /// is the goal. Losing a province stops only that province.
+    #[must_use]
+    pub fn forecast(&self) -> Forecast {
+        let now = self.stops(&BTreeSet::new(), None);
+        let loss = |lost: &str, covered, nodes: BTreeSet<NodeId>, site| {
+            let mut stops = self.stops(&nodes, site);
+            stops.retain(|stop| !now.iter().any(|known| implies(known, stop)));
+            Loss {
+                lost: lost.to_owned(),
+                covered,
+                stops,
+            }
+        };
+        let mut sites = BTreeSet::from_iter(self.voters().map(|(_, row)| row.site.as_str()));
+        sites.extend(self.image_sites());
+        let mut losses = Vec::from_iter(sites.into_iter().map(|site| {
+            let nodes = self.rows.iter().filter(|(_, row)| row.site == site);
+            let covered = self.goal == SurvivalGoal::Site;
+            loss(site, covered, nodes.map(|it| *it.0).collect(), Some(site))
+        }));
+        if self.goal == SurvivalGoal::Node {
+            let voters = self.voters();
+            losses.extend(voters.map(|(id, row)| loss(&row.name, true, [id].into(), None)));
+        }
+        let mut forecast = Forecast {
+            verdict: 0,
+            now,
+            losses,
+        };
+        let is_known = |stop: &Stop| stop.certainty() != Certainty::Unknown;
+        let worst = breaches(&forecast).map(|(_, stop)| is_known(stop)).max();
+        forecast.set_verdict(match worst {
+            Some(true) => Verdict::NotHeld,
+            Some(false) => Verdict::Unknown,
+            None => Verdict::Held,
+        });
+        forecast
+    }
+
+    /// Everything that would not work without these nodes and, if one is named, a site's image
+    /// store.
+    #[must_use]
+    pub fn stops(&self, lost: &BTreeSet<NodeId>, lost_site: Option<&str>) -> Vec<Stop> {
+        let [mut stops, doubts] = [true, false].map(|is_hopeful| {
+            let outage = Outage {
+                table: self,
+                lost,
+                lost_site,
+                is_hopeful,
+            };
+            outage.stops()
+        });
+        for mut doubt in doubts {
+            if !stops.iter().any(|it| is_same(it, &doubt)) {
+                doubt.set_certainty(Certainty::Unknown);
+                stops.push(doubt);
+            }
+        }
+        stops
+    }
+
+    /// The voters that could not lead now, or under which a service would stop that works now.
+    #[must_use]
+    pub fn worse_leaders(&self) -> BTreeSet<NodeId> {
+        let lost = BTreeSet::new();
+        let outage = Outage {
+            table: self,
+            lost: &lost,
+            lost_site: None,
+            is_hopeful: true,
+        };
+        let (voters, now) = (
+            BTreeSet::from_iter(outage.survivors()),
+            outage.services(&[self.leader]),
+        );
+        // A province that loses its line to the leader still writes through a relay.
+        let is_new = |stop: &Stop| {
+            stop.service() != ClusterService::Replication && !now.iter().any(|it| is_same(it, stop))
+        };
+        let is_worse = |node: &NodeId| {
+            !outage.can_lead(*node, &voters) || outage.services(&[*node]).iter().any(is_new)
+        };
+        voters.iter().copied().filter(is_worse).collect()
     }
 }
 

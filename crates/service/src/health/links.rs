@@ -6,7 +6,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::{exchange, member};
 use banyan_consensus::{Member, OFFSET_MAX, Role, Status};
 use banyan_domain::NodeId;
 use banyan_wire::internal::conditions::severity;
@@ -167,7 +166,7 @@ impl Prober {
             let (service, to) = (service.clone(), to.clone());
             self.running.spawn(async move {
                 let began = Instant::now();
-                let result = exchange(&service.consensus, &to, request, within).await;
+                let result = service.consensus.exchange(&to, request, within).await;
                 record(&service, &to, began, result);
             });
         }
@@ -264,7 +263,7 @@ fn record(
     // A learner speaks only for itself.
     for report in reports.filter(|it| to.voter || it.node_id == to.node.get()) {
         let made = began.checked_sub(Duration::from_millis(report.age_ms));
-        if let Some((from, made)) = member(&service.consensus, NodeId(report.node_id)).zip(made) {
+        if let Some((from, made)) = service.consensus.member(NodeId(report.node_id)).zip(made) {
             keep(service, &from, report, made);
         }
     }
@@ -300,40 +299,42 @@ fn keep(service: &Service, from: &Member, report: NodeReport, made: Instant) {
     state.reports.insert(from.node, report);
 }
 
-/// Answers another member's probe. Does not block.
-#[must_use]
-pub fn answer_probe(service: &Service, from: NodeId, request: ExchangeRequest) -> ExchangeReply {
-    let mut reply = ExchangeReply {
-        reports: Vec::new(),
-        has_leader: service.is_fresh(),
-    };
-    let Some(from) = member(&service.consensus, from) else {
-        return reply;
-    };
-    if let Some(report) = request.report {
-        keep(service, &from, report, Instant::now());
+impl Service {
+    /// Answers another member's probe. Does not block.
+    #[must_use]
+    pub fn answer_probe(&self, from: NodeId, request: ExchangeRequest) -> ExchangeReply {
+        let mut reply = ExchangeReply {
+            reports: Vec::new(),
+            has_leader: self.is_fresh(),
+        };
+        let Some(from) = self.consensus.member(from) else {
+            return reply;
+        };
+        if let Some(report) = request.report {
+            keep(self, &from, report, Instant::now());
+        }
+        let is_wanted = |node: &NodeId| from.voter && request.wanted_node_ids.contains(&node.get());
+        // This node's own probes do not reach the leader if the link works only one way.
+        if is_wanted(&self.facts.id) {
+            reply.reports.push(own_report(self));
+        }
+        let mut state = self.findings();
+        // A member that has come back is probed at once.
+        if let Some(link) = state.links.get_mut(&from.node).filter(|it| it.failures > 0) {
+            link.began = None;
+        }
+        for (node, report) in state
+            .reports
+            .iter()
+            .filter(|(node, it)| is_wanted(node) && it.is_recent())
+        {
+            reply.reports.push(NodeReport {
+                node_id: node.get(),
+                age_ms: report.made.elapsed().as_millis() as u64,
+                evidence: Some(Evidence::clone(&report.evidence)),
+                conditions: report.conditions.clone(),
+            });
+        }
+        reply
     }
-    let is_wanted = |node: &NodeId| from.voter && request.wanted_node_ids.contains(&node.get());
-    // This node's own probes do not reach the leader if the link works only one way.
-    if is_wanted(&service.facts.id) {
-        reply.reports.push(own_report(service));
-    }
-    let mut state = service.findings();
-    // A member that has come back is probed at once.
-    if let Some(link) = state.links.get_mut(&from.node).filter(|it| it.failures > 0) {
-        link.began = None;
-    }
-    for (node, report) in state
-        .reports
-        .iter()
-        .filter(|(node, it)| is_wanted(node) && it.is_recent())
-    {
-        reply.reports.push(NodeReport {
-            node_id: node.get(),
-            age_ms: report.made.elapsed().as_millis() as u64,
-            evidence: Some(Evidence::clone(&report.evidence)),
-            conditions: report.conditions.clone(),
-        });
-    }
-    reply
 }

@@ -7,11 +7,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_backup::internal::{is_in_production, open_for_probe, target_in_use};
-use banyan_consensus::internal::facts;
+use banyan_backup::Agent;
+use banyan_backup::internal::is_in_production;
 use banyan_domain::NodeId;
-use banyan_objects::internal::{exclude, location_of, stores_of};
-use banyan_objects::{Error, Store};
+use banyan_objects::{Error, Objects, Store};
 use banyan_wire::v1::{Evidence, ProbeState, StoreProbe};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
@@ -104,13 +103,13 @@ pub(crate) fn jobs(service: &Service) -> Vec<Job> {
     let images = service.images.as_ref().filter(|_| !service.test_copy);
     let pending = |(site, store): (String, Store)| StoreProbe {
         site,
-        location: location_of(&store),
+        location: store.location(),
         ..Default::default()
     };
     service.findings().update(|own| {
         own.image_stores = images
             .iter()
-            .flat_map(|it| stores_of(it))
+            .flat_map(|it| it.stores())
             .map(pending)
             .collect();
         own.repository = Some(StoreProbe {
@@ -133,12 +132,8 @@ pub(crate) fn jobs(service: &Service) -> Vec<Job> {
         .as_ref()
         .filter(|_| service.test_copy)
         .map(|images| {
-            for (site, _) in stores_of(images) {
-                exclude(
-                    images,
-                    &site,
-                    Some("the store has not been checked yet".into()),
-                );
+            for (site, _) in images.stores() {
+                images.exclude(&site, Some("the store has not been checked yet".into()));
             }
             Job::new(
                 "image-stores",
@@ -157,21 +152,25 @@ pub(crate) fn jobs(service: &Service) -> Vec<Job> {
 async fn avoid_production(service: &Service) -> Result<Outcome, String> {
     let mut result = Ok(Outcome::Done);
     if let Some(images) = &service.images {
-        for (site, store) in stores_of(images) {
+        for (site, store) in images.stores() {
             let cause = match is_in_production(&store).await {
                 Ok(false) => None,
                 Ok(true) => Some(format!("image store {site} belongs to another cluster")),
                 Err(error) => Some(cause(error)),
             };
             result = cause.clone().map_or(result, Err);
-            exclude(images, &site, cause);
+            images.exclude(&site, cause);
         }
     }
     result
 }
 
 async fn prove_images(service: &Service, failures: &mut Failures) -> Result<Outcome, String> {
-    let stores = service.images.as_deref().map(stores_of).unwrap_or_default();
+    let stores = service
+        .images
+        .as_deref()
+        .map(Objects::stores)
+        .unwrap_or_default();
     let proofs = stores.iter().map(|(site, store)| async move {
         let proof = timeout(TIMEOUT, prove(service, site, store, true)).await;
         (site, proof.unwrap_or_else(|_| Err("no response".into())))
@@ -189,7 +188,7 @@ async fn prove_repository(service: &Service, failures: &mut Failures) -> Result<
         return Ok(Outcome::Idle);
     };
     let proof = async {
-        match open_for_probe(agent).await.map_err(|it| it.to_string())? {
+        match agent.open_for_probe().await.map_err(|it| it.to_string())? {
             Some(it) => prove(service, "", &it.store, it.is_own).await,
             None => Ok(StoreProbe {
                 probe: not_configured(),
@@ -213,7 +212,7 @@ async fn prove(
         .unwrap_or_default();
     let mut proof = StoreProbe {
         site: site.to_owned(),
-        location: location_of(store),
+        location: store.location(),
         probe: probe(Ok(())),
         emptied_ms: before.emptied_ms,
         ..Default::default()
@@ -335,7 +334,7 @@ fn exclude_unshared(service: &Service) {
                 .then_some((member.name.as_str(), &*report.evidence))
         });
         let cause = unshared(service.facts.id, &service.facts.name, &store.site, others);
-        exclude(images, &store.site, cause);
+        images.exclude(&store.site, cause);
     }
 }
 
@@ -410,7 +409,12 @@ impl Service {
 
     /// Whether this voter has a repository, or another one reports that it can use one.
     pub(super) fn knows_of_repository(&self) -> bool {
-        if self.backups.as_deref().and_then(target_in_use).is_some() {
+        if self
+            .backups
+            .as_deref()
+            .and_then(Agent::target_in_use)
+            .is_some()
+        {
             return true;
         }
         let state = self.findings();
@@ -422,7 +426,7 @@ impl Service {
     /// Why this voter cannot use the cluster's repository.
     pub(super) fn repository_fault(&self, own: &Evidence) -> Option<String> {
         let probe = own.repository.as_ref()?.probe.as_ref();
-        if self.backups.is_none() && !self.test_copy && facts(&self.consensus).repository.is_some()
+        if self.backups.is_none() && !self.test_copy && self.consensus.facts().repository.is_some()
         {
             return Some("its configuration has no [backup] section".into());
         }

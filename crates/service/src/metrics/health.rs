@@ -86,20 +86,22 @@ impl HealthMetrics {
     }
 }
 
-/// Updates the gauges of the forecast, which only a leader has.
-pub fn measure_forecast(service: &Service) {
-    let gauges = &service.metrics.health.stops;
-    let assessment = service.assessment(&service.consensus.status());
-    gauges.clear();
-    for loss in assessment.iter().flat_map(|it| &it.forecast.losses) {
-        for stop in &loss.stops {
-            let labels = [
-                ("lost", loss.lost.clone()),
-                ("service", word(stop.service().as_str_name())),
-                ("certainty", word(stop.certainty().as_str_name())),
-                ("promised", is_promised(loss, stop).to_string()),
-            ];
-            gauges.get_or_create(&labels).inc();
+impl Service {
+    /// Updates the gauges of the forecast, which only a leader has.
+    pub fn measure_forecast(&self) {
+        let gauges = &self.metrics.health.stops;
+        let assessment = self.assessment(&self.consensus.status());
+        gauges.clear();
+        for loss in assessment.iter().flat_map(|it| &it.forecast.losses) {
+            for stop in &loss.stops {
+                let labels = [
+                    ("lost", loss.lost.clone()),
+                    ("service", word(stop.service().as_str_name())),
+                    ("certainty", word(stop.certainty().as_str_name())),
+                    ("promised", is_promised(loss, stop).to_string()),
+                ];
+                gauges.get_or_create(&labels).inc();
+            }
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::Service;
 use crate::jobs::{Job, Outcome, Placement, Run};
 use crate::pipeline::errors;
 use crate::pipeline::routing::{doubtful, is_transient};
-use crate::pipeline::upstream::{Upstream, is_relaying};
+use crate::pipeline::upstream::Upstream;
 
 const TICK: Duration = Duration::from_millis(250);
 const RETRY: Duration = Duration::from_secs(2);
@@ -55,7 +55,7 @@ impl Drain {
         }
         let sent = Box::pin(self.deliver(service)).await;
         // Comparing with the receipts needs a current copy.
-        if matches!(sent, Ok(Outcome::More)) || is_relaying(service) {
+        if matches!(sent, Ok(Outcome::More)) || service.is_relaying() {
             return sent;
         }
         match self.reconcile(service, requested).await? {
@@ -70,7 +70,7 @@ impl Drain {
         }
         // A sent item cannot be withdrawn, so nothing is sent until a leader has answered.
         let is_reachable =
-            is_relaying(service) || service.consensus.barrier(BARRIER_WAIT).await.is_ok();
+            service.is_relaying() || service.consensus.barrier(BARRIER_WAIT).await.is_ok();
         let Some(leader) = service.upstream().filter(|_| is_reachable) else {
             return Ok(Outcome::Idle);
         };

@@ -21,14 +21,13 @@ use crate::Service;
 use crate::cluster::sites::role_of;
 use crate::cluster::upgrade::check_enabled;
 use crate::pipeline::trust::{site_speaks_for, speaks_for};
-use crate::pipeline::upstream::is_relaying;
 
 impl Service {
     /// Whether no leader has answered this node for longer than an election takes, directly or
     /// through another voter.
     #[must_use]
     pub fn is_cut_off(&self) -> bool {
-        self.consensus.is_cut_off() && !is_relaying(self)
+        self.consensus.is_cut_off() && !self.is_relaying()
     }
 
     /// The counts of the items that an actor may see, or of all items.
@@ -57,24 +56,24 @@ impl Service {
     pub fn knows_tracking(&self, tracking: Tracking) -> Result<bool, ErrorDetail> {
         Ok(state_of(self, tracking)?.is_some())
     }
-}
 
-/// The nodes of an officer's province, if this is not one of them. Each has an outbox of its own,
-/// which this node cannot show.
-#[must_use]
-pub fn other_outboxes(service: &Service, actor: &Actor) -> Vec<String> {
-    let (Ok(units), Some(_)) = (service.units(), actor.role.area()) else {
-        return Vec::new();
-    };
-    let members = service.consensus.status().members.into_values();
-    let sites = members.filter_map(|it| service.site_of(&it.member));
-    let provincial = sites.filter(|it| role_of(it) == Some(SiteRole::Province));
-    let own = provincial.filter(|it| site_speaks_for(Some(it), units.list(), actor));
-    let mut names = Vec::from_iter(own.map(|it| it.node));
-    if names.contains(&service.facts.name) {
-        names.clear();
+    /// The nodes of an officer's province, if this is not one of them. Each has an outbox of its
+    /// own, which this node cannot show.
+    #[must_use]
+    pub fn other_outboxes(&self, actor: &Actor) -> Vec<String> {
+        let (Ok(units), Some(_)) = (self.units(), actor.role.area()) else {
+            return Vec::new();
+        };
+        let members = self.consensus.status().members.into_values();
+        let sites = members.filter_map(|it| self.site_of(&it.member));
+        let provincial = sites.filter(|it| role_of(it) == Some(SiteRole::Province));
+        let own = provincial.filter(|it| site_speaks_for(Some(it), units.list(), actor));
+        let mut names = Vec::from_iter(own.map(|it| it.node));
+        if names.contains(&self.facts.name) {
+            names.clear();
+        }
+        names
     }
-    names
 }
 
 /// The state of the local item, or else of the receipt. Anybody with the number may learn it.

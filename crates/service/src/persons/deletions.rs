@@ -8,34 +8,36 @@ use banyan_wire::v1::ErrorDetail;
 
 use crate::Service;
 
-/// Returns a record's alias, or `None` if the person is deleted for the actor.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn alias_for(
-    service: &Service,
-    actor: &Actor,
-    person: PersonId,
-) -> Result<Option<String>, ErrorDetail> {
-    match service.read_local(|view| is_deleted_for(view, person, &actor.principal))? {
-        true => Ok(None),
-        false => service.alias(person),
+impl Service {
+    /// Returns a record's alias, or `None` if the person is deleted for the actor.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn alias_for(
+        &self,
+        actor: &Actor,
+        person: PersonId,
+    ) -> Result<Option<String>, ErrorDetail> {
+        match self.read_local(|view| is_deleted_for(view, person, &actor.principal))? {
+            true => Ok(None),
+            false => self.alias(person),
+        }
     }
-}
 
-/// Whether a deletion of the person awaits a decision, and another officer made the request.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn may_confirm_deletion(
-    service: &Service,
-    actor: &Actor,
-    person: PersonId,
-) -> Result<bool, ErrorDetail> {
-    service.read_local(|view| match view.version(person)? {
-        Some(record) => Ok(!open_deletions(view, &record)?.is_empty()
-            && requesting_version(view, &record)?
-                .is_some_and(|it| it.provenance.actor.principal != actor.principal)),
-        None => Ok(false),
-    })
+    /// Whether a deletion of the person awaits a decision, and another officer made the request.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn may_confirm_deletion(
+        &self,
+        actor: &Actor,
+        person: PersonId,
+    ) -> Result<bool, ErrorDetail> {
+        self.read_local(|view| match view.version(person)? {
+            Some(record) => Ok(!open_deletions(view, &record)?.is_empty()
+                && requesting_version(view, &record)?
+                    .is_some_and(|it| it.provenance.actor.principal != actor.principal)),
+            None => Ok(false),
+        })
+    }
 }

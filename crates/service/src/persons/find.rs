@@ -7,7 +7,7 @@ use banyan_domain::{
     Actor, BirthDate, CalendarDate, Cmnd, FeatureLevel, PersonName, PersonVersion, Pin, View,
     ViewFault,
 };
-use banyan_storage::internal::{Likeness, search_names};
+use banyan_storage::internal::Likeness;
 use banyan_storage::{NameQuery, ReadView};
 use banyan_wire::person;
 use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse};
@@ -174,7 +174,7 @@ impl Query {
                 false
             })
         };
-        let (others, more_here) = search_names(view, &query, |person| {
+        let (others, more_here) = view.search_names(&query, |person| {
             found.iter().all(|(_, known)| known.person != person.person)
                 && (judge(units, actor, Action::FindPersons, person, today) == Ok(Fields::All)
                     || may_settle(person))

@@ -8,7 +8,6 @@ use banyan_domain::{
     AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn, View as _,
     ViewFault,
 };
-use banyan_storage::internal::guest_localities;
 use banyan_storage::{Guest, ReadView};
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ScanPersonsRequest;
@@ -69,7 +68,7 @@ impl Guests {
             _ => None,
         };
         let places = found(&self.places, || {
-            guest_localities(view, &Area::new(units, Some(self.area)))
+            view.guest_localities(&Area::new(units, Some(self.area)))
         })?;
         let began = self.days.as_ref().map(|days| {
             let earliest = days.start().midnight_in_viet_nam().get() - STAY_MS;

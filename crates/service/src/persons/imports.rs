@@ -4,7 +4,6 @@ use banyan_domain::indexes::Term;
 use banyan_domain::internal::{Area, has_request_outside_undo};
 use banyan_domain::{FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
-use banyan_storage::internal::{has_work_index, imports_in};
 use banyan_wire::cards::given;
 use banyan_wire::v1::{self, ErrorDetail};
 
@@ -29,9 +28,9 @@ pub(crate) async fn list_imports(
     let newest = PersonId(given(request.cursor).unwrap_or(u64::MAX));
     reading.read(|view| {
         if let Some(own) = own
-            && has_work_index(view)?
+            && view.has_work_index()?
         {
-            let found = imports_in(view, &Area::new(units, Some(own)), newest, PAGE_IMPORTS + 1)?;
+            let found = view.imports_in(&Area::new(units, Some(own)), newest, PAGE_IMPORTS + 1)?;
             cursor = found.get(PAGE_IMPORTS).map_or(0, |it| it.0.get());
             let page = found.into_iter().take(PAGE_IMPORTS);
             firsts.extend(
@@ -98,15 +97,17 @@ fn summary(view: &ReadView, first: PersonId) -> Result<Option<v1::ImportSummary>
     Ok(Some(summary))
 }
 
-/// Whether a record has a request to void that the undo of its import leaves alone.
-///
-/// This checks no policy: pass only records that an operation has returned to the caller.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn is_requested_outside_undo(service: &Service, person: PersonId) -> Result<bool, ErrorDetail> {
-    service.read_local(|view| {
-        view.version(person)?
-            .map_or(Ok(false), |it| has_request_outside_undo(view, &it))
-    })
+impl Service {
+    /// Whether a record has a request to void that the undo of its import leaves alone.
+    ///
+    /// This checks no policy: pass only records that an operation has returned to the caller.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn is_requested_outside_undo(&self, person: PersonId) -> Result<bool, ErrorDetail> {
+        self.read_local(|view| {
+            view.version(person)?
+                .map_or(Ok(false), |it| has_request_outside_undo(view, &it))
+        })
+    }
 }

@@ -10,9 +10,6 @@ use banyan_domain::{
     AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, LifeStatus, Locality, PersonId,
     PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,
 };
-use banyan_storage::internal::{
-    resident_counts, unsettled_counts, visit_all_tasks, work_localities,
-};
 use banyan_storage::{Guest, ReadView, Series, schema};
 use banyan_wire::person::{self, date_to_wire};
 use banyan_wire::v1::{self, ScanPersonsRequest};
@@ -275,9 +272,9 @@ impl Scope {
                     _ => None,
                 };
                 let places = found(places, || {
-                    work_localities(view, &Area::new(units, Some(*area)))
+                    view.work_localities(&Area::new(units, Some(*area)))
                 })?;
-                visit_all_tasks(view, places, *by, after.as_ref(), |task, person| {
+                view.visit_all_tasks(places, *by, after.as_ref(), |task, person| {
                     visit(Stand::Task(task.0, task.1), person, true)
                 })
             }
@@ -363,8 +360,8 @@ fn places_in(
 ) -> Result<Vec<Locality>, ViewFault> {
     let area = Area::new(units, Some(area));
     let counts = match unsettled {
-        true => unsettled_counts(view, &area)?,
-        false => resident_counts(view, &area)?,
+        true => view.unsettled_counts(&area)?,
+        false => view.resident_counts(&area)?,
     };
     Ok(counts
         .into_iter()

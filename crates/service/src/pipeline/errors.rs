@@ -100,7 +100,7 @@ pub fn view_detail(node: &FaultCell, fault: ViewFault) -> ErrorDetail {
     let code = match &fault {
         ViewFault::Unreadable(_) => Code::StorageFault,
         ViewFault::Damaged(_) => {
-            banyan_storage::internal::report_read(node, fault.into());
+            node.report_read(fault.into());
             Code::DataCorrupt
         }
     };

@@ -14,7 +14,7 @@ use banyan_wire::v1::{Call, ErrorDetail};
 
 use super::errors;
 use super::trust::speaks_for;
-use super::upstream::{Upstream, is_relaying};
+use super::upstream::Upstream;
 use crate::commands::submit::check_write;
 use crate::health::substitutes::shares_images_with_leader;
 use crate::operation::{Effect, Freshness, Operation as _, Route, dispatch, route_of};
@@ -64,7 +64,7 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
         }
         _ if needs_current_data(&method)
             && !context.forwarded
-            && is_relaying(service)
+            && service.is_relaying()
             && is_trusted(service, context) =>
         {
             Box::pin(serve_at_leader(service, context, method)).await
@@ -120,7 +120,7 @@ async fn serve_here_first(
     method: Method,
     needs_leader: fn(&ErrorDetail) -> bool,
 ) -> Answer {
-    let here = match is_relaying(service) {
+    let here = match service.is_relaying() {
         true => context.within(RELAYING_WAIT),
         false => context.with_half_the_time(),
     };
@@ -181,7 +181,7 @@ pub(crate) async fn serve_at_leader(
             service
                 .consensus
                 .leader()
-                .filter(|_| is_relaying(service))
+                .filter(|_| service.is_relaying())
                 .map(|it| it.node)
         });
         // Leadership that has moved is worth a try at once.

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use banyan_consensus::Member;
-use banyan_consensus::internal::relay;
 use banyan_consensus::network::ForwardError;
 use banyan_wire::internal_v1::relay_reply::Kind as Reply;
 use banyan_wire::internal_v1::relay_request::Kind as Request;
@@ -20,12 +19,6 @@ pub(crate) struct Upstream {
     pub(crate) is_relay: bool,
 }
 
-/// Whether this node's writes reach the leader through another voter. Its own copy then stays stale.
-#[must_use]
-pub fn is_relaying(service: &Service) -> bool {
-    service.findings.detour.borrow().is_some()
-}
-
 impl Service {
     /// `None` if no leader is known.
     pub(crate) fn upstream(&self) -> Option<Upstream> {
@@ -34,6 +27,13 @@ impl Service {
             is_relay: detour.is_some(),
             member: detour.or_else(|| self.consensus.leader())?,
         })
+    }
+
+    /// Whether this node's writes reach the leader through another voter. Its own copy then stays
+    /// stale.
+    #[must_use]
+    pub fn is_relaying(&self) -> bool {
+        self.findings.detour.borrow().is_some()
     }
 }
 
@@ -77,7 +77,11 @@ impl Upstream {
         }
         let call = Some(call);
         let request = Request::Call(ForwardedCall { certificate, call });
-        match relay(&service.consensus, &self.member, request, within).await? {
+        match service
+            .consensus
+            .relay(&self.member, request, within)
+            .await?
+        {
             Some(Reply::Call(reply)) => reply.answer.ok_or_else(|| self.mismatched()),
             _ => Err(self.mismatched()),
         }
@@ -92,13 +96,10 @@ impl Upstream {
         if !self.is_relay {
             return service.consensus.vouch(&self.member, request, within).await;
         }
-        match relay(
-            &service.consensus,
-            &self.member,
-            Request::Vouch(request),
-            within,
-        )
-        .await?
+        match service
+            .consensus
+            .relay(&self.member, Request::Vouch(request), within)
+            .await?
         {
             Some(Reply::Vouch(reply)) => Ok(reply),
             _ => Err(self.mismatched()),
@@ -114,13 +115,10 @@ impl Upstream {
         if !self.is_relay {
             return service.consensus.ship(&self.member, request, within).await;
         }
-        match relay(
-            &service.consensus,
-            &self.member,
-            Request::Ship(request),
-            within,
-        )
-        .await
+        match service
+            .consensus
+            .relay(&self.member, Request::Ship(request), within)
+            .await
         {
             Ok(Some(Reply::Ship(reply))) => Ok(reply),
             other => Err(other.err().unwrap_or_else(|| self.mismatched()).reason),

@@ -6,7 +6,6 @@ use banyan_domain::internal::{Area, FaultReason};
 use banyan_domain::policy::{Action, Resource, decide};
 use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, View, ViewFault};
 use banyan_storage::ReadView;
-use banyan_storage::internal::resident_counts;
 use banyan_wire::v1::{CountResidentsRequest, CountResidentsResponse, ErrorDetail, UnitCount};
 
 use super::quality;
@@ -91,7 +90,7 @@ impl Counts {
             parts: whole.parts().map(|part| (part, 0)).collect(),
             in_no_part: 0,
         };
-        for (locality, residents) in resident_counts(view, &whole)? {
+        for (locality, residents) in view.resident_counts(&whole)? {
             let residents = u64::from(residents);
             counts.all += residents;
             let part = locality.part_of(list, area);

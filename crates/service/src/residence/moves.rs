@@ -4,7 +4,6 @@ use banyan_domain::internal::{Area, is_move_taken_back};
 use banyan_domain::moves::{Move, MoveList, MoveState, MoveView as _, MoverState};
 use banyan_domain::policy::{Action, Fields};
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
-use banyan_storage::internal::visit_moves_in;
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
 use banyan_wire::moves::move_to_wire;
@@ -102,7 +101,7 @@ fn listed(
             MoveList::Answered => (it.listed_at(), cursor),
             _ => (it.requested.time, cursor),
         });
-        visit_moves_in(view, &area, list, from, |time, number| {
+        view.visit_moves_in(&area, list, from, |time, number| {
             match list {
                 MoveList::Answered if CalendarDate::in_viet_nam(time).days_later(days) < today => {
                     return false;

@@ -6,7 +6,6 @@ use banyan_domain::indexes::{Measure, QualityCounts};
 use banyan_domain::internal::Area;
 use banyan_domain::{AreaCode, FindingCode, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
-use banyan_storage::internal::quality_counts;
 use banyan_wire::v1::{NamedCount, UnitCount, UnitQuality};
 
 /// Reports on `units`, which are `area` and its direct subunits.
@@ -17,7 +16,7 @@ pub(super) fn report(
     units: impl Iterator<Item = UnitCount>,
 ) -> Result<Vec<UnitQuality>, ViewFault> {
     let mut sums = BTreeMap::<Option<AreaCode>, QualityCounts>::new();
-    for (locality, counts) in quality_counts(view, &Area::new(list, area))? {
+    for (locality, counts) in view.quality_counts(&Area::new(list, area))? {
         for unit in locality
             .part_of(list, area)
             .map(Some)

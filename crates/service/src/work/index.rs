@@ -7,7 +7,8 @@ use banyan_domain::cards::CardState;
 use banyan_domain::internal::{Area, WorkItem, WorkQueue, is_task_for};
 use banyan_domain::limits::YEAR_MIN;
 use banyan_domain::{AreaCode, CalendarDate, Locality, TaskKind};
-use banyan_storage::internal::{WorkRange, has_work_index, work_localities};
+use banyan_storage::ReadView;
+use banyan_storage::internal::WorkRange;
 use banyan_wire::v1::{ErrorDetail, WorkQueue as Queue};
 
 use super::Walk;
@@ -105,17 +106,15 @@ impl Walk {
         if let Some(places) = known.get() {
             return Ok(places);
         }
-        let places = reading.read(|view| work_localities(view, &Area::new(units, area)))?;
+        let places = reading.read(|view| view.work_localities(&Area::new(units, area)))?;
         Ok(known.get_or_init(|| places))
     }
 
     fn is_indexed(&self, range: &WorkRange) -> Result<bool, ErrorDetail> {
         let is_of_office = is_of_cards(range) && self.query.office.is_some();
-        Ok(
-            !range.queues.is_empty()
-                && !is_of_office
-                && self.viewer.reading.read(has_work_index)?,
-        )
+        Ok(!range.queues.is_empty()
+            && !is_of_office
+            && self.viewer.reading.read(ReadView::has_work_index)?)
     }
 
     /// Returns the length of a queue, if the index has it. Reads no record.

@@ -10,7 +10,7 @@ use banyan_domain::{
     Domicile, HouseholdKey, Locality, PersonId, PersonVersion, SourceDocument, Task, TaskKind,
     UnitsOn, VersionNumber, View as _,
 };
-use banyan_storage::internal::{has_work_index, last_entry_by, resident_counts, visit_all_tasks};
+use banyan_storage::ReadView;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue as Queue};
 
@@ -62,7 +62,7 @@ impl<'a> Source<'a> {
         if queue == Queue::Residents {
             let counts = viewer
                 .reading
-                .read(|view| resident_counts(view, &Area::new(units, walk.area())))?;
+                .read(|view| view.resident_counts(&Area::new(units, walk.area())))?;
             places.extend(counts.into_iter().map(|it| it.0));
         }
         Ok(Self {
@@ -181,7 +181,7 @@ impl<'a> Source<'a> {
         };
         self.viewer
             .reading
-            .read(|view| visit_all_tasks(view, places, by, after.as_ref(), visit))?;
+            .read(|view| view.visit_all_tasks(places, by, after.as_ref(), visit))?;
         Ok(chunk)
     }
 
@@ -299,10 +299,10 @@ impl<'a> Source<'a> {
         let end = (reading.as_of().position + 1, 0);
         let mut before = after.map_or(end, |it| (it.id, it.rank)).min(end);
         let mut from = before.0.saturating_sub(CHUNK_LOG_ENTRIES);
-        if reading.read(has_work_index)? {
+        if reading.read(ReadView::has_work_index)? {
             let last = before.0.saturating_sub(u64::from(before.1 == 0));
             let Some(own) =
-                reading.read(|view| last_entry_by(view, actor.principal.as_str(), last))?
+                reading.read(|view| view.last_entry_by(actor.principal.as_str(), last))?
             else {
                 return Ok(Vec::new());
             };

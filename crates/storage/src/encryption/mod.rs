@@ -73,14 +73,6 @@ pub fn is_encrypted(path: &Path) -> bool {
     Ring::exists(path)
 }
 
-/// Compares both copies of the key ring with the ring in memory, and rewrites a bad one. Blocks.
-///
-/// # Errors
-/// It cannot be written.
-pub fn repair_key_ring(stores: &Stores) -> Result<(), String> {
-    stores.encryption().map_or(Ok(()), |it| it.own.repair())
-}
-
 /// The keys of a directory that is only read.
 pub(crate) fn for_reading(
     path: &Path,
@@ -356,5 +348,14 @@ impl Stores {
             }
         }
         Ok(rows)
+    }
+
+    /// Compares both copies of the key ring with the ring in memory, and rewrites a bad one.
+    /// Blocks.
+    ///
+    /// # Errors
+    /// It cannot be written.
+    pub fn repair_key_ring(&self) -> Result<(), String> {
+        self.encryption().map_or(Ok(()), |it| it.own.repair())
     }
 }

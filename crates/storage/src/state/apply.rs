@@ -19,7 +19,7 @@ use super::install::{self, InstallError, VerifiedCheckpoint};
 use super::time::TimeChange;
 use super::upgrade::{self, UpgradeStep};
 use super::view::{Applied, StateView};
-use crate::fault::{Fault, apply_stall, report_apply};
+use crate::fault::{Fault, report_apply};
 use crate::identity;
 use crate::pending::Answer;
 
@@ -160,7 +160,7 @@ fn serve(
         }
         Err(fault) => {
             // What is given up because the store is being closed is no fault.
-            let is_stalled = apply_stall(&core.fault).is_some();
+            let is_stalled = core.fault.apply_stall().is_some();
             let fault = if is_stalled || core.closing.load(Ordering::SeqCst) {
                 fault
             } else {
@@ -183,7 +183,7 @@ fn apply_all(
     let mut rest = entries;
     while !rest.is_empty() {
         core.fault.check()?;
-        apply_stall(&core.fault).map_or(Ok(()), Err)?;
+        core.fault.apply_stall().map_or(Ok(()), Err)?;
         let taken = apply_group(core, cache, digests, rest, &mut results)?;
         rest = &rest[taken..];
     }

@@ -25,7 +25,7 @@ use super::generation::{Generation, families, generation_directory};
 use super::records::unread;
 use super::verify::{Apart, VerifyError, verify};
 use super::view::{Applied, ReadView};
-use crate::fault::{Fault, FaultCell, report_read};
+use crate::fault::{Fault, FaultCell};
 use crate::files;
 use crate::identity::{self, FormatField};
 use crate::options::{Shared, StoreOptions};
@@ -265,7 +265,7 @@ impl Checkpoint {
     /// Marks the state for replacement if the fault is its damage.
     pub(super) fn report(&self, fault: Fault) -> Fault {
         match fault.damaged {
-            true => report_read(&self.0.fault, fault),
+            true => self.0.fault.report_read(fault),
             false => fault,
         }
     }

@@ -218,7 +218,7 @@ impl Core {
     /// Removes what was received and never installed, once the state has come as far without it.
     pub(super) fn clear_inbox(&self) {
         // A damaged state's replacement is needed although the state has passed it.
-        let is_sound = crate::fault::state_damage(&self.fault).is_none();
+        let is_sound = self.fault.state_damage().is_none();
         let Some(applied) = self.applied().filter(|_| is_sound) else {
             return;
         };

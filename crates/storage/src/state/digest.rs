@@ -138,9 +138,7 @@ pub(super) fn run(core: &Core, jobs: &Receiver<DigestJob>) {
         let state = match hash_paced(reader.borrow_dependent(), SPAN_BYTES, proceed) {
             Ok((digest, entries)) => DigestState::Ready { digest, entries },
             Err(_) if core.closing.load(Ordering::Relaxed) => return,
-            Err(error) => DigestState::Unknown(
-                crate::fault::report_read(&core.fault, error.into()).to_string(),
-            ),
+            Err(error) => DigestState::Unknown(core.fault.report_read(error.into()).to_string()),
         };
         core.digests.put(index, state);
     }

@@ -122,7 +122,7 @@ impl<S: Records> StateView<S> {
 
     /// The localities that have had guests, in order.
     pub fn places_with_guests(&self) -> Result<Vec<Locality>, ViewFault> {
-        guest_localities(self, &Area::country())
+        self.guest_localities(&Area::country())
     }
 
     /// Visits the short stays that began on one of some days, or else the temporary residences,
@@ -149,17 +149,14 @@ impl<S: Records> StateView<S> {
         }
         Ok(())
     }
-}
 
-/// Returns the localities of an area that have had guests, in ascending order.
-///
-/// # Errors
-/// A record cannot be read.
-pub fn guest_localities(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-) -> Result<Vec<Locality>, ViewFault> {
-    view.localities(&[GUEST], area)
+    /// Returns the localities of an area that have had guests, in ascending order.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn guest_localities(&self, area: &Area<'_>) -> Result<Vec<Locality>, ViewFault> {
+        self.localities(&[GUEST], area)
+    }
 }
 
 fn unreadable() -> ViewFault {

@@ -25,7 +25,7 @@ use super::generation::{Generation, generation_directory, write_pointer};
 use super::inbox::InboxHold;
 use super::verify::{Apart, VerifyError, verify_file, verify_records};
 use super::view::{Applied, ReadView};
-use crate::fault::{Fault, FaultCell, clear_state_damage, report_read, state_damage};
+use crate::fault::{Fault, FaultCell};
 use crate::{files, identity};
 
 /// Disk that a transfer leaves free, beside a twentieth of what it brings: the node writes its log and its state meanwhile.
@@ -134,7 +134,7 @@ impl Incoming {
         }
         let name = blake3::hash(&manifest.encode()).to_hex();
         let mut own = core.checkpoints().clone();
-        let is_damaged = state_damage(&core.fault).is_some();
+        let is_damaged = core.fault.state_damage().is_some();
         own.retain(|checkpoint| !is_damaged && !checkpoint.is_spoiled());
         let (directory, hold) = core
             .inbox()
@@ -298,7 +298,8 @@ impl Incoming {
             let linked = fs::metadata(&path).is_ok_and(|found| found.nlink() > 1);
             if linked && !matches!(error, VerifyError::Io { .. }) {
                 // It has rotted in the state, whose tables the next transfer therefore does not link.
-                report_read(&self.fault, Fault::damage("state", error.to_string()));
+                self.fault
+                    .report_read(Fault::damage("state", error.to_string()));
             }
             tracing::warn!(%error, "removing a received file that does not match the manifest");
             let _names = lock_names();
@@ -373,7 +374,7 @@ pub(super) fn install(core: &Core, verified: VerifiedCheckpoint) -> Result<Appli
     reached(InstallStep::Switched);
 
     core.replace(generation, applied, membership, &manifest.files);
-    clear_state_damage(&core.fault);
+    core.fault.clear_state_damage();
     reached(InstallStep::Swapped);
     Ok(applied)
 }

@@ -8,7 +8,7 @@ use super::checkpoint::{self, Checkpoint};
 use super::core::Core;
 use super::level_zero::has_backlog;
 use super::view::Applied;
-use crate::fault::{Fault, report_read};
+use crate::fault::Fault;
 use crate::pending::Answer;
 
 /// How long a replaced generation may lie about after its last reader is gone, and a received checkpoint after it has become useless. Also how late a
@@ -80,6 +80,6 @@ fn take_checkpoint(core: &Core) -> Result<Checkpoint, Fault> {
         }
         // Nothing to take a checkpoint of is no reason to stop.
         Err(fault) if core.applied().is_none() => Err(fault),
-        Err(fault) => Err(report_read(&core.fault, fault)),
+        Err(fault) => Err(core.fault.report_read(fault)),
     }
 }

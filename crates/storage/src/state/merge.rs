@@ -14,7 +14,7 @@ use super::core::Core;
 use super::generation::{Generation, set_compactions};
 use super::level_zero::{LevelZero, may_change_options};
 use super::schema::GROWING;
-use crate::fault::{Fault, state_damage};
+use crate::fault::Fault;
 
 /// How often one merge is looked for.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -30,7 +30,7 @@ pub(super) fn run(core: &Core, stop: &Receiver<()>) {
     let mut level_zero = LevelZero::new(core.options.quiet_for);
     let quiet_rate = f64::from(core.options.quiet_commands_per_second);
     let (mut looked, mut commands) = (Instant::now(), 0);
-    let is_sound = || state_damage(&core.fault).is_none();
+    let is_sound = || core.fault.state_damage().is_none();
     let mut compacts = is_sound();
     while stop.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
         let generation = core.current();

@@ -21,11 +21,10 @@ use banyan_domain::{
 use banyan_wire::record::{decode_audit, decode_draft};
 
 use super::batch::Changes;
-use super::changed::visit_audit;
 use super::records::Records;
 use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY};
 use super::schema::{self, BACKFILL_KEY, Family, directory, locality_bytes};
-use super::view::{StateView, fault, has_work_index};
+use super::view::{StateView, fault};
 
 const ENROLLMENT: u8 = DraftKind::Enrollment as u8;
 
@@ -227,88 +226,84 @@ impl<S: Records> StateView<S> {
         }
         Ok(found)
     }
-}
 
-/// Returns the latest log index up to `last` with a command of this principal.
-pub fn last_entry_by(
-    view: &StateView<impl Records>,
-    principal: &str,
-    last: u64,
-) -> Result<Option<u64>, ViewFault> {
-    let (from, mut until, mut found) = (
-        officer_key(principal, last),
-        officer_key(principal, 0),
-        None,
-    );
-    until.push(0);
-    view.records
-        .scan(Family::Indexes, &from, &until, |key, _| {
-            found = key.last_chunk().map(|it| !u64::from_be_bytes(*it));
-            Ok(false)
-        })?;
-    Ok(found)
-}
-
-/// Visits registrars' accepted registrations from a log index on. Below feature level 4, this
-/// reads all other audit records too.
-pub fn visit_registrations(
-    view: &StateView<impl Records>,
-    first: u64,
-    mut visit: impl FnMut(AreaCode, &AuditRecord),
-) -> Result<(), ViewFault> {
-    let mut offer = |record: &AuditRecord| {
-        if let Some(area) = registering_area(record) {
-            visit(area, record);
-        }
-    };
-    if !has_work_index(view)? {
-        return visit_audit(view, first, offer);
+    /// Returns up to `limit` of an area's enrollments, by id from `from` on.
+    pub fn enrollments_in(
+        &self,
+        area: &Area<'_>,
+        from: &str,
+        limit: usize,
+    ) -> Result<Vec<DraftVersion>, ViewFault> {
+        let keys = self.keys_in(
+            area,
+            &[&[DRAFT, ENROLLMENT], from.as_bytes()].concat(),
+            limit,
+        )?;
+        let read = |key: &Vec<u8>| {
+            self.records
+                .get(Family::Indexes, key, |it| decode_draft(it).map_err(fault))
+        };
+        keys.iter().filter_map(|it| read(it).transpose()).collect()
     }
-    view.records.scan(
-        Family::Indexes,
-        &entry_key(first),
-        &[REGISTRAR_ENTRY + 1],
-        |key, _| {
-            let index = key.last_chunk().map(|it| u64::from_be_bytes(*it));
-            let index = index.ok_or_else(|| fault("a REGISTRAR_ENTRY key is too short"))?;
-            view.audit_between((index, 0)..(index + 1, 0))?
-                .iter()
-                .for_each(&mut offer);
-            Ok(true)
-        },
-    )
-}
 
-/// Returns up to `limit` of an area's imports, as [`StateView::visit_imports`] gives them.
-pub fn imports_in(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-    newest: PersonId,
-    limit: usize,
-) -> Result<Vec<(PersonId, Option<AreaCode>)>, ViewFault> {
-    let keys = view.keys_in(
-        area,
-        &directory::key(&DirectoryKey::Import(newest, None)),
-        limit,
-    )?;
-    Ok(keys.iter().filter_map(|it| directory::import(it)).collect())
-}
+    /// Returns up to `limit` of an area's imports, as [`StateView::visit_imports`] gives them.
+    pub fn imports_in(
+        &self,
+        area: &Area<'_>,
+        newest: PersonId,
+        limit: usize,
+    ) -> Result<Vec<(PersonId, Option<AreaCode>)>, ViewFault> {
+        let keys = self.keys_in(
+            area,
+            &directory::key(&DirectoryKey::Import(newest, None)),
+            limit,
+        )?;
+        Ok(keys.iter().filter_map(|it| directory::import(it)).collect())
+    }
 
-/// Returns up to `limit` of an area's enrollments, by id from `from` on.
-pub fn enrollments_in(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-    from: &str,
-    limit: usize,
-) -> Result<Vec<DraftVersion>, ViewFault> {
-    let keys = view.keys_in(
-        area,
-        &[&[DRAFT, ENROLLMENT], from.as_bytes()].concat(),
-        limit,
-    )?;
-    let read = |key: &Vec<u8>| {
-        view.records
-            .get(Family::Indexes, key, |it| decode_draft(it).map_err(fault))
-    };
-    keys.iter().filter_map(|it| read(it).transpose()).collect()
+    /// Returns the latest log index up to `last` with a command of this principal.
+    pub fn last_entry_by(&self, principal: &str, last: u64) -> Result<Option<u64>, ViewFault> {
+        let (from, mut until, mut found) = (
+            officer_key(principal, last),
+            officer_key(principal, 0),
+            None,
+        );
+        until.push(0);
+        self.records
+            .scan(Family::Indexes, &from, &until, |key, _| {
+                found = key.last_chunk().map(|it| !u64::from_be_bytes(*it));
+                Ok(false)
+            })?;
+        Ok(found)
+    }
+
+    /// Visits registrars' accepted registrations from a log index on. Below feature level 4, this
+    /// reads all other audit records too.
+    pub fn visit_registrations(
+        &self,
+        first: u64,
+        mut visit: impl FnMut(AreaCode, &AuditRecord),
+    ) -> Result<(), ViewFault> {
+        let mut offer = |record: &AuditRecord| {
+            if let Some(area) = registering_area(record) {
+                visit(area, record);
+            }
+        };
+        if !self.has_work_index()? {
+            return self.visit_audit(first, offer);
+        }
+        self.records.scan(
+            Family::Indexes,
+            &entry_key(first),
+            &[REGISTRAR_ENTRY + 1],
+            |key, _| {
+                let index = key.last_chunk().map(|it| u64::from_be_bytes(*it));
+                let index = index.ok_or_else(|| fault("a REGISTRAR_ENTRY key is too short"))?;
+                self.audit_between((index, 0)..(index + 1, 0))?
+                    .iter()
+                    .for_each(&mut offer);
+                Ok(true)
+            },
+        )
+    }
 }

@@ -163,7 +163,8 @@ impl<S: Records> StateView<S> {
             .scan(Family::Indexes, &[tag], &[tag + 1], visit)
     }
 
-    fn serials_used(&self, id: CardId) -> Result<u64, ViewFault> {
+    /// The number of serials that a card file has used or reserved.
+    pub fn serials_used(&self, id: CardId) -> Result<u64, ViewFault> {
         let prints = self.card(id)?.map_or(0, |card| card.prints.into());
         Ok(self.card_number(&CardKey::ReservedPrints(id))?.max(prints))
     }
@@ -254,42 +255,39 @@ impl<S: Records> StateView<S> {
     }
 }
 
-/// The PINs and serials that `later` has issued or reserved and `own` has not, and the number of
-/// those serials. Blocks.
-pub fn unreserved(own: &ReadView, later: &ReadView) -> Result<(Succession, u64), ViewFault> {
-    let (mut found, mut serials) = (Succession::default(), 0);
-    for tag in [schema::PIN, RESERVED_PIN] {
-        later.visit_keys(tag, |key| {
-            let is_repeated =
-                tag == RESERVED_PIN && later.has_index_key(&retagged(schema::PIN, key))?;
-            if !is_repeated
-                && !own.has_index_key(&retagged(schema::PIN, key))?
-                && !own.has_index_key(&reserved(key))?
-            {
-                found.pins.push(key[1..].to_vec().into());
-            }
-            Ok(())
-        })?;
+impl ReadView {
+    /// The PINs and serials that `later` has issued or reserved and this view has not, and the
+    /// number of those serials. Blocks.
+    pub fn unreserved(&self, later: &ReadView) -> Result<(Succession, u64), ViewFault> {
+        let (mut found, mut serials) = (Succession::default(), 0);
+        for tag in [schema::PIN, RESERVED_PIN] {
+            later.visit_keys(tag, |key| {
+                let is_repeated =
+                    tag == RESERVED_PIN && later.has_index_key(&retagged(schema::PIN, key))?;
+                if !is_repeated
+                    && !self.has_index_key(&retagged(schema::PIN, key))?
+                    && !self.has_index_key(&reserved(key))?
+                {
+                    found.pins.push(key[1..].to_vec().into());
+                }
+                Ok(())
+            })?;
+        }
+        for tag in [cards::CARD, cards::RESERVED_PRINTS] {
+            later.visit_keys(tag, |key| {
+                let card = u64::from_be_bytes(key[1..].try_into().map_err(fault)?);
+                let is_repeated = tag != cards::CARD && later.card(CardId(card))?.is_some();
+                let known = self.serials_used(CardId(card))?;
+                let used = later.serials_used(CardId(card))?;
+                if used > known && !is_repeated {
+                    found.prints.push(Prints { card, used });
+                    serials += used - known;
+                }
+                Ok(())
+            })?;
+        }
+        Ok((found, serials))
     }
-    for tag in [cards::CARD, cards::RESERVED_PRINTS] {
-        later.visit_keys(tag, |key| {
-            let card = u64::from_be_bytes(key[1..].try_into().map_err(fault)?);
-            let is_repeated = tag != cards::CARD && later.card(CardId(card))?.is_some();
-            let known = own.serials_used(CardId(card))?;
-            let used = later.serials_used(CardId(card))?;
-            if used > known && !is_repeated {
-                found.prints.push(Prints { card, used });
-                serials += used - known;
-            }
-            Ok(())
-        })?;
-    }
-    Ok((found, serials))
-}
-
-/// The number of serials that a card file has used or reserved.
-pub fn serials_used(view: &ReadView, card: u64) -> Result<u64, ViewFault> {
-    view.serials_used(CardId(card))
 }
 
 impl StateStore {
@@ -302,7 +300,7 @@ impl StateStore {
     /// Either state cannot be read, or this one cannot be written.
     pub fn reserve(&self, later: &ReadView) -> Result<(u64, u64), Fault> {
         let (view, mut changes) = (self.view()?, Changes::default());
-        let (found, serials) = unreserved(&view, later)?;
+        let (found, serials) = view.unreserved(later)?;
         view.stage_succession(&found, &mut changes)?;
         write(&view, changes)?;
         Ok((found.pins.len() as u64, serials))

@@ -56,28 +56,28 @@ impl Checkpoint {
         }
         Ok(())
     }
-}
 
-/// Checks the files of a checkpoint whose hashes are not `known`, and the records in them. Damage
-/// marks the state for replacement. Blocks.
-///
-/// # Errors
-/// The damage, or the failure to read.
-pub fn scrub_new_files(checkpoint: &Checkpoint, known: &BTreeSet<[u8; 32]>) -> Result<(), Fault> {
-    let (apart, directory) = (checkpoint.apart(), checkpoint.directory());
-    let mut manifest = checkpoint.manifest().clone();
-    // Comparing it would read every record.
-    manifest.digest = None;
-    let check = || {
-        let results = apart.map(&manifest.files, |file| {
-            let is_known = file.name.ends_with(".sst") && known.contains(&file.blake3);
-            Ok::<_, VerifyError>(is_known || verify_file(&apart.files, directory, file)?)
-        });
-        let mut sound = BTreeSet::new();
-        for (file, is_sound) in manifest.files.iter().zip(results) {
-            sound.extend(is_sound?.then_some(file.name.as_str()));
-        }
-        verify_records(directory, &manifest, apart, &sound)
-    };
-    check().map_err(|error| checkpoint.report(checkpoint.judge(error)))
+    /// Checks the files of a checkpoint whose hashes are not `known`, and the records in them.
+    /// Damage marks the state for replacement. Blocks.
+    ///
+    /// # Errors
+    /// The damage, or the failure to read.
+    pub fn scrub_new_files(&self, known: &BTreeSet<[u8; 32]>) -> Result<(), Fault> {
+        let (apart, directory) = (self.apart(), self.directory());
+        let mut manifest = self.manifest().clone();
+        // Comparing it would read every record.
+        manifest.digest = None;
+        let check = || {
+            let results = apart.map(&manifest.files, |file| {
+                let is_known = file.name.ends_with(".sst") && known.contains(&file.blake3);
+                Ok::<_, VerifyError>(is_known || verify_file(&apart.files, directory, file)?)
+            });
+            let mut sound = BTreeSet::new();
+            for (file, is_sound) in manifest.files.iter().zip(results) {
+                sound.extend(is_sound?.then_some(file.name.as_str()));
+            }
+            verify_records(directory, &manifest, apart, &sound)
+        };
+        check().map_err(|error| self.report(self.judge(error)))
+    }
 }

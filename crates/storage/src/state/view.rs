@@ -21,13 +21,11 @@ mod work;
 
 pub use encoded::EncodedVersion;
 pub(super) use households::decode as decode_household;
-pub use localities::{quality_counts, resident_counts, unsettled_counts};
-pub use moves::visit_moves_in;
 pub(super) use pages::Newest;
-pub use search::{Likeness, NameMatch, NameQuery, search_names};
+pub use search::{Likeness, NameMatch, NameQuery};
 pub(super) use stays::decode as decode_stay;
 pub(super) use units::{encode_marker as encode_units_marker, keep as keep_units};
-pub use work::{WorkRange, has_work_index, visit_all_tasks, work_localities};
+pub use work::WorkRange;
 
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -305,7 +303,7 @@ impl<S: Records> StateView<S> {
     /// # Errors
     /// [`ViewFault`].
     pub fn visit_counts(&self, mut visit: impl FnMut(Locality, u32)) -> Result<(), ViewFault> {
-        for (locality, residents) in resident_counts(self, &Area::country())? {
+        for (locality, residents) in self.resident_counts(&Area::country())? {
             visit(locality, residents);
         }
         Ok(())
@@ -319,7 +317,7 @@ impl<S: Records> StateView<S> {
         &self,
         mut visit: impl FnMut(Locality, QualityCounts),
     ) -> Result<(), ViewFault> {
-        for (locality, counts) in quality_counts(self, &Area::country())? {
+        for (locality, counts) in self.quality_counts(&Area::country())? {
             visit(locality, counts);
         }
         Ok(())

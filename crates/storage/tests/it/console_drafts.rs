@@ -3,7 +3,7 @@
 use std::fs;
 
 use banyan_storage::Stores;
-use banyan_storage::internal::{DraftChanges, draft_store};
+use banyan_storage::internal::DraftChanges;
 use tempfile::tempdir;
 
 use crate::encryption::{close, contents, convert, encrypted, states};
@@ -13,11 +13,11 @@ const SECRET: &[u8] = b"Xuqzvwkjy";
 
 fn write(stores: &Stores, key: &str, value: Option<&[u8]>) {
     let changes = DraftChanges::from([(key.to_owned(), value.map(Vec::from))]);
-    draft_store(stores).unwrap().write(&changes).unwrap();
+    stores.draft_store().unwrap().write(&changes).unwrap();
 }
 
 fn read(stores: &Stores) -> Vec<Box<[u8]>> {
-    draft_store(stores).unwrap().read().unwrap()
+    stores.draft_store().unwrap().read().unwrap()
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn damaged_drafts_are_discarded_and_do_not_stop_the_node() {
     close(stores);
     fs::write(root.path().join("drafts/CURRENT"), "damaged").unwrap();
     let stores = open_with(root.path(), &options).unwrap();
-    assert!(draft_store(&stores).unwrap().read().is_err());
+    assert!(stores.draft_store().unwrap().read().is_err());
     write(&stores, "new", Some(SECRET));
     assert_eq!(read(&stores), [Box::from(SECRET)]);
     stores.fault().check().unwrap();
@@ -55,5 +55,10 @@ fn damaged_drafts_are_discarded_and_do_not_stop_the_node() {
 #[test]
 fn a_node_without_encryption_stores_no_drafts() {
     let root = tempdir().unwrap();
-    assert!(draft_store(&open_with(root.path(), &options()).unwrap()).is_none());
+    assert!(
+        open_with(root.path(), &options())
+            .unwrap()
+            .draft_store()
+            .is_none()
+    );
 }

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use banyan_domain::{Position, ViewFault};
-use banyan_storage::internal::state_damage;
 use banyan_storage::{
     CheckpointFile, CheckpointManifest, EntryKind, InstallError, ManifestDigest, Pace, ScrubError,
     StateEntry, Stores, VerifyError,
@@ -20,7 +19,7 @@ use crate::workload::Workload;
 fn damage_after_restart(stores: Stores, directory: &Path) -> Option<String> {
     assert!(stores.fault().get().is_none(), "the node goes on");
     crate::encryption::close(stores);
-    state_damage(&open(directory).fault())
+    open(directory).fault().state_damage()
 }
 
 /// The largest table of the state.

@@ -237,7 +237,7 @@ fn a_bad_copy_of_the_key_ring_is_rewritten_from_the_other_or_from_memory() {
     let stores = open_with(root.path(), &keyed).unwrap();
     flip(&copies[0], good.len() / 2);
     fs::remove_file(&copies[1]).unwrap();
-    banyan_storage::internal::repair_key_ring(&stores).unwrap();
+    stores.repair_key_ring().unwrap();
     close(stores);
     assert!(are_equal() && banyan_storage::internal::last_repair(root.path()).is_some());
     open_with(root.path(), &keyed).unwrap();

@@ -3,7 +3,6 @@
 use banyan_domain::internal::{Area, Census};
 use banyan_domain::{CalendarDate, MemoryView, View as _};
 use banyan_storage::ReadView;
-use banyan_storage::internal::resident_counts;
 
 /// Who lives where, found in one piece and with a stop after each person, and how many they are.
 pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
@@ -29,7 +28,7 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
         .iter()
         .flat_map(|it| Vec::from_iter(list.of(&it.0.place())))
     {
-        let mut found = resident_counts(view, &Area::new(list, Some(code))).unwrap();
+        let mut found = view.resident_counts(&Area::new(list, Some(code))).unwrap();
         found.retain(|(_, residents)| *residents > 0);
         let inside = counted.iter().filter(|it| it.0.lies_in(list, code));
         assert!(found.iter().eq(inside), "{code}");

@@ -245,7 +245,7 @@ fn an_own_table_that_has_rotted_is_not_taken_over_again() {
     let incoming = transfer(&stores, &second);
     let error = install(&stores, incoming).unwrap_err();
     assert!(matches!(&error, InstallError::Verify(_)), "{error}");
-    let damage = || banyan_storage::internal::state_damage(&stores.fault());
+    let damage = || stores.fault().state_damage();
     assert!(damage().is_some() && stores.fault().get().is_none());
     install(&stores, transfer(&stores, &second)).unwrap();
     assert_eq!(damage(), None);

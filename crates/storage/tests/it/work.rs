@@ -8,9 +8,7 @@ use banyan_domain::{
     AreaCode, Command, FeatureLevel, Numbering, Place, Principal, ProvinceCode, Role, Units,
     View as _, ViewFault, WardCode,
 };
-use banyan_storage::internal::{
-    WorkRange, has_work_index, last_entry_by, visit_registrations, work_localities,
-};
+use banyan_storage::internal::WorkRange;
 use banyan_storage::schema::Family;
 use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
 
@@ -111,7 +109,9 @@ fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
             StateView::over(Counted(&state.0, &reads)),
             WorkRange::of(WorkQueue::Pins),
         );
-        let places = work_localities(&view, &Area::new(units, Some(AreaCode::Ward(own)))).unwrap();
+        let places = view
+            .work_localities(&Area::new(units, Some(AreaCode::Ward(own))))
+            .unwrap();
         assert_eq!(pins.count(&view, Some(&places), |_| true), Ok(ours));
         assert_eq!(pins.count(&view, None, |_| true), view.count_persons());
         assert!(
@@ -121,7 +121,7 @@ fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
                 .map(|it| it.1)
                 .eq(1..=ours)
         );
-        assert_eq!(last_entry_by(&view, "lan", u64::MAX), Ok(Some(2)));
+        assert_eq!(view.last_entry_by("lan", u64::MAX), Ok(Some(2)));
         reads.get()
     });
     assert_eq!(small, large);
@@ -157,16 +157,14 @@ fn registrars_registrations_are_found_without_reading_the_centres() {
     let find = |state: &State, from| {
         let (reads, mut found) = (Cell::new(0), Vec::new());
         let view = StateView::over(Counted(&state.0, &reads));
-        visit_registrations(&view, from, |area, it| {
-            found.push((area, it.position.index))
-        })
-        .unwrap();
+        view.visit_registrations(from, |area, it| found.push((area, it.position.index)))
+            .unwrap();
         (found, reads.get() < 20)
     };
     state.upgrade(FeatureLevel::RELEASE_0_3, 0);
     let old = register(&mut state);
     assert_eq!(find(&state, 0), (vec![old], false));
-    while !has_work_index(&state.view()).unwrap() {
+    while !state.view().has_work_index().unwrap() {
         state.upgrade(FeatureLevel::RELEASE_0_4, u32::MAX);
     }
     let new = register(&mut state);
@@ -185,7 +183,7 @@ fn the_migration_builds_the_indexes_between_writes_and_verify_checks_them() {
             state.apply(workload.entry(8).0.kind);
         }
         assert_eq!(state.0.0.range(vec![0xd0]..).count(), 0);
-        while !has_work_index(&state.view()).unwrap() {
+        while !state.view().has_work_index().unwrap() {
             state.upgrade(FeatureLevel::RELEASE_0_4, records);
             state.apply(workload.entry_of_life_events().kind);
             assert_eq!(state.view().examine(1, |_| true).unwrap().breaches, []);
@@ -195,7 +193,7 @@ fn the_migration_builds_the_indexes_between_writes_and_verify_checks_them() {
         for record in view.audit_from(0, 0, usize::MAX).unwrap() {
             let index = record.position.index;
             assert_eq!(
-                last_entry_by(&view, record.actor.principal.as_str(), index),
+                view.last_entry_by(record.actor.principal.as_str(), index),
                 Ok(Some(index))
             );
         }

@@ -54,16 +54,16 @@ fn cut(link: &mut LinkProbe) {
 #[test]
 fn the_verdict_names_the_link_or_clock_that_the_next_leader_would_need() {
     let mut table = table(&["a", "b", "c"]);
-    assert_eq!(describe(&forecast(&table)), "held");
+    assert_eq!(describe(&table.forecast()), "held");
     change(&mut table, [2, 3], |it| it.clock_differs = true);
     assert_eq!(
-        describe(&forecast(&table)),
+        describe(&table.forecast()),
         "not held now: losing a stops writes: the clocks of b-2 and c-3 differ"
     );
     change(&mut table, [2, 3], |it| it.clock_differs = false);
     change(&mut table, [2, 3], cut);
     assert_eq!(
-        describe(&forecast(&table)),
+        describe(&table.forecast()),
         "not held now: losing a stops writes: b-2 cannot reach c-3 (no response); \
          c-3 cannot reach b-2 (no response)"
     );
@@ -73,9 +73,9 @@ fn the_verdict_names_the_link_or_clock_that_the_next_leader_would_need() {
 fn both_sets_of_a_joint_membership_need_a_majority() {
     let mut table = table(&["a", "b", "c", "a"]);
     table.voter_sets = vec![[1, 2, 3].map(NodeId).into()];
-    assert_eq!(forecast(&table).verdict(), Verdict::Held);
+    assert_eq!(table.forecast().verdict(), Verdict::Held);
     table.voter_sets.push([1, 2, 4].map(NodeId).into());
-    assert_eq!(forecast(&table).verdict(), Verdict::NotHeld);
+    assert_eq!(table.forecast().verdict(), Verdict::NotHeld);
 }
 
 #[test]
@@ -87,12 +87,12 @@ fn missing_evidence_is_unknown_and_never_reverses_a_verdict() {
         for _ in 0..rng.random_range(0..3) {
             change(&mut table, [(); 2].map(|()| rng.random_range(2..=5)), cut);
         }
-        let informed = forecast(&table).verdict();
+        let informed = table.forecast().verdict();
         assert_ne!(informed, Verdict::Unknown);
         for node in (2..=5).filter(|_| rng.random_bool(0.6)) {
             row(&mut table, node).evidence = None;
         }
-        match forecast(&table).verdict() {
+        match table.forecast().verdict() {
             Verdict::Unknown => unknown += 1,
             verdict => assert_eq!(verdict, informed, "seed {seed}"),
         }
@@ -103,10 +103,10 @@ fn missing_evidence_is_unknown_and_never_reverses_a_verdict() {
 #[test]
 fn a_voter_without_a_majority_or_the_matcher_is_a_worse_leader() {
     let mut table = table(&["a", "a", "b", "b", "c"]);
-    assert!(worse_leaders(&table).is_empty());
+    assert!(table.worse_leaders().is_empty());
     (3..=5).for_each(|node| change(&mut table, [2, node], cut));
     table.needs_matcher = true;
     Arc::make_mut(row(&mut table, 5).evidence.as_mut().unwrap()).matcher =
         probe(Err("down".into()));
-    assert_eq!(worse_leaders(&table), [2, 5].map(NodeId).into());
+    assert_eq!(table.worse_leaders(), [2, 5].map(NodeId).into());
 }

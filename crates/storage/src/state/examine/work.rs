@@ -10,7 +10,7 @@ use super::{Invariant, Run, Tally};
 use crate::state::records::Records;
 use crate::state::schema::tags::{AUDIT_BY_OFFICER, BY_AREA, REGISTRAR_ENTRY, WORK, WORK_COUNT};
 use crate::state::schema::{parse_audit_key, work};
-use crate::state::view::{StateView, has_work_index};
+use crate::state::view::StateView;
 use crate::state::work::{decode_count, items};
 
 impl Tally {
@@ -54,7 +54,7 @@ impl<S: Records> StateView<S> {
     }
 
     pub(super) fn examine_offices(&self, run: &mut Run<'_>) -> Result<(), ViewFault> {
-        if !has_work_index(self)? {
+        if !self.has_work_index()? {
             return Ok(());
         }
         let [mut expected, mut stored] = [Sum::default(); 2];

@@ -52,53 +52,48 @@ impl<S: Records> StateView<S> {
             })?;
         Ok(found)
     }
-}
 
-/// Returns the localities of an area that ever had residents, with their current counts.
-///
-/// # Errors
-/// A record cannot be read.
-pub fn resident_counts(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-) -> Result<Vec<(Locality, u32)>, ViewFault> {
-    view.first_values(
-        &[schema::RESIDENTS],
-        area,
-        |it| area.contains(it),
-        decode_residents,
-    )
-}
+    /// Returns the quality counts of an area's localities.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn quality_counts(
+        &self,
+        area: &Area<'_>,
+    ) -> Result<Vec<(Locality, QualityCounts)>, ViewFault> {
+        let decode = |plain: &[u8]| Ok(schema::search::parse_quality_value(plain));
+        self.first_values(
+            &[schema::search::QUALITY],
+            area,
+            |it| area.contains(it),
+            decode,
+        )
+    }
 
-/// Like [`resident_counts`], for the localities whose residents may have to settle in the area.
-///
-/// # Errors
-/// A record cannot be read.
-pub fn unsettled_counts(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-) -> Result<Vec<(Locality, u32)>, ViewFault> {
-    view.first_values(
-        &[schema::RESIDENTS],
-        area,
-        |it| area.may_settle(it),
-        decode_residents,
-    )
-}
+    /// Returns the localities of an area that ever had residents, with their current counts.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn resident_counts(&self, area: &Area<'_>) -> Result<Vec<(Locality, u32)>, ViewFault> {
+        self.first_values(
+            &[schema::RESIDENTS],
+            area,
+            |it| area.contains(it),
+            decode_residents,
+        )
+    }
 
-/// Returns the quality counts of an area's localities.
-///
-/// # Errors
-/// A record cannot be read.
-pub fn quality_counts(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-) -> Result<Vec<(Locality, QualityCounts)>, ViewFault> {
-    let decode = |plain: &[u8]| Ok(schema::search::parse_quality_value(plain));
-    view.first_values(
-        &[schema::search::QUALITY],
-        area,
-        |it| area.contains(it),
-        decode,
-    )
+    /// Like [`Self::resident_counts`], for the localities whose residents may have to settle in the
+    /// area.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn unsettled_counts(&self, area: &Area<'_>) -> Result<Vec<(Locality, u32)>, ViewFault> {
+        self.first_values(
+            &[schema::RESIDENTS],
+            area,
+            |it| area.may_settle(it),
+            decode_residents,
+        )
+    }
 }

@@ -29,16 +29,18 @@ impl ReadView {
     }
 }
 
-/// Like [`ReadView::visit_moves`], but seeks only the localities of an area.
-pub fn visit_moves_in(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-    list: MoveList,
-    from: Option<(Timestamp, u32)>,
-    visit: impl FnMut(Timestamp, u32) -> bool,
-) -> Result<(), ViewFault> {
-    let places = view.localities(&[directory::LISTED_MOVE, list as u8], area)?;
-    visit_lists(view, &places, list, from, visit)
+impl<S: Records> StateView<S> {
+    /// Like [`ReadView::visit_moves`], but seeks only the localities of an area.
+    pub fn visit_moves_in(
+        &self,
+        area: &Area<'_>,
+        list: MoveList,
+        from: Option<(Timestamp, u32)>,
+        visit: impl FnMut(Timestamp, u32) -> bool,
+    ) -> Result<(), ViewFault> {
+        let places = self.localities(&[directory::LISTED_MOVE, list as u8], area)?;
+        visit_lists(self, &places, list, from, visit)
+    }
 }
 
 fn visit_lists(

@@ -45,25 +45,14 @@ pub struct NameMatch {
     pub given_name: bool,
 }
 
-/// How a result of [`search_names`] was found. Better matches sort first; the default is exact.
+/// How a result of [`ReadView::search_names`] was found. Better matches sort first; the default
+/// is exact.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Likeness {
     /// The kind of text that matched.
     pub form: NameForm,
     /// How it differs from the query.
     pub how: NameMatch,
-}
-
-/// Like [`ReadView::search`], but also by other names and partial names (feature level 4).
-///
-/// # Errors
-/// [`ViewFault`].
-pub fn search_names(
-    view: &ReadView,
-    query: &NameQuery<'_>,
-    may_see: impl Fn(&PersonVersion) -> bool,
-) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
-    view.search_forms(&NameForm::ALL, query, may_see)
 }
 
 impl ReadView {
@@ -228,5 +217,17 @@ impl ReadView {
             })?;
         }
         Ok(how)
+    }
+
+    /// Like [`ReadView::search`], but also by other names and partial names (feature level 4).
+    ///
+    /// # Errors
+    /// [`ViewFault`].
+    pub fn search_names(
+        &self,
+        query: &NameQuery<'_>,
+        may_see: impl Fn(&PersonVersion) -> bool,
+    ) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
+        self.search_forms(&NameForm::ALL, query, may_see)
     }
 }

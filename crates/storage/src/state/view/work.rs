@@ -114,68 +114,70 @@ impl WorkRange {
     }
 }
 
-/// Whether the work index and the indexes by office are complete.
-pub fn has_work_index(view: &StateView<impl Records>) -> Result<bool, ViewFault> {
-    Ok(Feature::WorkIndex.is_on(view.features()?))
-}
-
-/// Returns the localities of an area that have open work. Without the index, only tasks count.
-pub fn work_localities(
-    view: &StateView<impl Records>,
-    area: &Area<'_>,
-) -> Result<Vec<Locality>, ViewFault> {
-    view.localities(
-        &[if has_work_index(view)? {
-            tags::WORK
-        } else {
-            tags::TASK
-        }],
-        area,
-    )
-}
-
-/// Like [`ReadView::visit_tasks`], but includes the registers' tasks once they are indexed.
-pub fn visit_all_tasks(
-    view: &ReadView,
-    places: &[Locality],
-    by: CalendarDate,
-    after: Option<&(Task, PersonId)>,
-    mut visit: impl FnMut(&(Task, PersonId), PersonVersion) -> bool,
-) -> Result<(), ViewFault> {
-    if !has_work_index(view)? {
-        return view.visit_tasks(places, by, after, visit);
+impl<S: Records> StateView<S> {
+    /// Whether the work index and the indexes by office are complete.
+    pub fn has_work_index(&self) -> Result<bool, ViewFault> {
+        Ok(Feature::WorkIndex.is_on(self.features()?))
     }
-    let range = WorkRange {
-        before: Some(by.next()),
-        ..WorkRange::default()
-    };
-    let from = after.map(|(task, person)| work::key(&task_entry(*task, PersonId(person.0 + 1))));
-    let mut more = true;
-    for &locality in places {
-        range.visit(
-            view,
-            Some(&locality),
-            WorkQueue::Tasks,
-            from.clone().unwrap_or_default(),
-            |WorkItem { day, kind, id, .. }, _| {
-                let kind = kind.ok_or_else(|| fault("a task has an unknown kind"))?;
-                more = visit(
-                    &(
-                        Task {
-                            locality,
-                            day,
-                            kind,
-                        },
-                        PersonId(id),
-                    ),
-                    view.existing(PersonId(id))?,
-                );
-                Ok(more)
-            },
-        )?;
-        if !more {
-            break;
+
+    /// Returns the localities of an area that have open work. Without the index, only tasks count.
+    pub fn work_localities(&self, area: &Area<'_>) -> Result<Vec<Locality>, ViewFault> {
+        self.localities(
+            &[if self.has_work_index()? {
+                tags::WORK
+            } else {
+                tags::TASK
+            }],
+            area,
+        )
+    }
+}
+
+impl ReadView {
+    /// Like [`ReadView::visit_tasks`], but includes the registers' tasks once they are indexed.
+    pub fn visit_all_tasks(
+        &self,
+        places: &[Locality],
+        by: CalendarDate,
+        after: Option<&(Task, PersonId)>,
+        mut visit: impl FnMut(&(Task, PersonId), PersonVersion) -> bool,
+    ) -> Result<(), ViewFault> {
+        if !self.has_work_index()? {
+            return self.visit_tasks(places, by, after, visit);
         }
+        let range = WorkRange {
+            before: Some(by.next()),
+            ..WorkRange::default()
+        };
+        let from =
+            after.map(|(task, person)| work::key(&task_entry(*task, PersonId(person.0 + 1))));
+        let mut more = true;
+        for &locality in places {
+            range.visit(
+                self,
+                Some(&locality),
+                WorkQueue::Tasks,
+                from.clone().unwrap_or_default(),
+                |WorkItem { day, kind, id, .. }, _| {
+                    let kind = kind.ok_or_else(|| fault("a task has an unknown kind"))?;
+                    more = visit(
+                        &(
+                            Task {
+                                locality,
+                                day,
+                                kind,
+                            },
+                            PersonId(id),
+                        ),
+                        self.existing(PersonId(id))?,
+                    );
+                    Ok(more)
+                },
+            )?;
+            if !more {
+                break;
+            }
+        }
+        Ok(())
     }
-    Ok(())
 }
