@@ -45,6 +45,7 @@ fn envelope(salt: u64, (key, sent): (IdempotencyKey, v1::Command)) -> Envelope {
             principal: Principal::new("offline-import@central-1").unwrap(),
             role: Role::Centre,
             admitted_by: NodeId(1),
+            authentication: None,
         },
         key,
         fingerprint: fingerprint(&sent),

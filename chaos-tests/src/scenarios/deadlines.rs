@@ -29,6 +29,7 @@ fn birth() -> Envelope {
             principal: Principal::new("centre").unwrap(),
             role: Role::Centre,
             admitted_by: NodeId(1),
+            authentication: None,
         },
         key: IdempotencyKey::new(true_time(now()), [1; 10]),
         fingerprint: fingerprint(&birth),

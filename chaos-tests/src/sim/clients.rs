@@ -295,6 +295,7 @@ impl Client {
                 principal: Principal::new(principal).ok()?,
                 role,
                 admitted_by: NodeId(1),
+                authentication: None,
             },
             key: IdempotencyKey::parse_any(&key).ok()?,
             fingerprint: fingerprint(command),

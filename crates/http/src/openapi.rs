@@ -132,6 +132,7 @@ fn describe(route: &Route) -> String {
                 principal,
                 role: *role,
                 admitted_by: NodeId(0),
+                authentication: None,
             },
             not_after: 0,
             certificate: Default::default(),

@@ -174,6 +174,7 @@ impl Account {
             principal,
             role,
             admitted_by,
+            authentication: None,
         };
         // A node could replay a token, so officers must not get used to sending theirs to a node
         // that is trusted less than they are. Planners see no personal data.

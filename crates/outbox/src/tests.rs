@@ -29,6 +29,7 @@ fn registrar(name: &str, area: &str) -> Actor {
         principal: Principal::new(name).unwrap(),
         role: Role::parse("registrar", area).unwrap(),
         admitted_by: NodeId(6),
+        authentication: None,
     }
 }
 

@@ -565,8 +565,8 @@ pub fn actor_to_wire(actor: &Actor) -> internal_v1::Actor {
         principal: actor.principal.as_str().to_owned(),
         role: role.to_owned(),
         area: area.to_owned(),
-        admitted_by: actor.node().get(),
-        authentication: actor.authentication().map_or(0, |it| it as u32),
+        admitted_by: actor.admitted_by.get(),
+        authentication: actor.authentication.map_or(0, |it| it as u32),
     }
 }
 
@@ -574,16 +574,13 @@ pub(crate) fn read_actor(actor: &internal_v1::Actor) -> Result<Actor, Faults> {
     let mut gather = Gather::default();
     let principal = gather.value("principal", Principal::new(&actor.principal));
     let role = gather.value("role", Role::parse(&actor.role, &actor.area));
-    let (admitted_by, how) = (NodeId(actor.admitted_by), authentication_of(actor));
     let whole = move || {
-        Some(
-            Actor {
-                principal: principal?,
-                role: role?,
-                admitted_by,
-            }
-            .authenticated_by(how),
-        )
+        Some(Actor {
+            principal: principal?,
+            role: role?,
+            admitted_by: NodeId(actor.admitted_by),
+            authentication: authentication_of(actor),
+        })
     };
     gather.finish(whole())
 }

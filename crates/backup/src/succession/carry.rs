@@ -386,6 +386,7 @@ fn envelope(
             principal: Principal::new(author).map_err(local)?,
             role: Role::Centre,
             admitted_by: node,
+            authentication: None,
         },
         key: IdempotencyKey::new(time, unique),
         fingerprint: fingerprint(&command_to_wire(&head, &command)),

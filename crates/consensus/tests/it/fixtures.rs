@@ -26,6 +26,7 @@ pub(crate) fn envelope(number: u64) -> Envelope {
             principal: Principal::new("centre@central").expect("a principal"),
             role: Role::Centre,
             admitted_by: NodeId(1),
+            authentication: None,
         },
         key,
         fingerprint: Fingerprint(*key.as_bytes()),

@@ -422,7 +422,8 @@ fn envelope(
         actor: Actor {
             principal: Principal::new(PRINCIPAL).map_err(unreadable)?,
             role: Role::Centre,
-            admitted_by: current.provenance.actor.node(),
+            admitted_by: current.provenance.actor.admitted_by,
+            authentication: None,
         },
         key: IdempotencyKey::new(time, [0; 10]),
         fingerprint: Fingerprint([0; 16]),

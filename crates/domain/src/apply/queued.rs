@@ -289,7 +289,7 @@ pub(super) fn check_conflicts<V: View>(
     };
     // The officer knew the replica, and may have known what the same node had taken in before.
     let is_unseen = |from: &Provenance, intake: Option<Timestamp>| {
-        let is_own = from.actor.node() == queued.officer.node()
+        let is_own = from.actor.admitted_by == queued.officer.admitted_by
             && intake.unwrap_or(from.time) <= work.received()
             && could_see(work, queued, from, intake.is_some());
         from.time > queued.replica_time && from.position.index > reviewed && !is_own

@@ -102,9 +102,10 @@ pub struct Actor {
     pub principal: Principal,
     /// Role.
     pub role: Role,
-    /// The node that authenticated the actor. This struct cannot gain fields, so the top two bits
-    /// hold [`Actor::authentication`]; [`Actor::node`] omits them.
+    /// The node that authenticated the actor.
     pub admitted_by: NodeId,
+    /// How the actor authenticated. Commands record it from feature level 3 on.
+    pub authentication: Option<Authentication>,
 }
 
 coded! {
@@ -120,29 +121,6 @@ coded! {
 impl Actor {
     /// A citizen's principal is this prefix and the number of their record, never their PIN.
     pub const CITIZEN_PREFIX: &str = "citizen-";
-
-    const AUTHENTICATION_SHIFT: u32 = 62;
-
-    /// How the actor authenticated. It is recorded from feature level 3 on.
-    #[must_use]
-    pub fn authentication(&self) -> Option<Authentication> {
-        Authentication::from_code((self.admitted_by.0 >> Self::AUTHENTICATION_SHIFT) as i32)
-    }
-
-    /// The node that authenticated the actor.
-    #[must_use]
-    pub fn node(&self) -> NodeId {
-        let code = self.authentication().map_or(0, |it| it as u64);
-        NodeId(self.admitted_by.0 ^ (code << Self::AUTHENTICATION_SHIFT))
-    }
-
-    /// Records how the actor authenticated.
-    #[must_use]
-    pub fn authenticated_by(mut self, how: Option<Authentication>) -> Self {
-        let code = how.map_or(0, |it| it as u64);
-        self.admitted_by = NodeId(self.node().0 | code << Self::AUTHENTICATION_SHIFT);
-        self
-    }
 
     /// The actor's own record, if the actor is a citizen.
     #[must_use]

@@ -115,6 +115,7 @@ pub(crate) fn actor(principal: &str, role: Role) -> Actor {
         principal: Principal::new(principal).unwrap(),
         role,
         admitted_by: NodeId(1),
+        authentication: None,
     }
 }
 

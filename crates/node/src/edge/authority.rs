@@ -171,6 +171,7 @@ impl Authorities {
             principal: principal.clone(),
             role,
             admitted_by,
+            authentication: None,
         };
         let not_after = certificate.validity().not_after.timestamp();
         Ok(Authenticated {

@@ -122,6 +122,7 @@ impl Loading {
             principal: Principal::new(&name).map_err(|_| LoadingError::Name(name))?,
             role: Role::Centre,
             admitted_by: id,
+            authentication: None,
         };
         let budget = config.storage().memory_budget.map(|it| it.as_usize());
         let options = load_options(store_options(config), budget);

@@ -455,6 +455,7 @@ fn registrar(principal: &str, area: &str) -> Actor {
             area: AreaCode::parse(area).unwrap(),
         },
         admitted_by: NodeId(1),
+        authentication: None,
     }
 }
 

@@ -278,7 +278,7 @@ fn entry(view: &ReadView, record: AuditRecord) -> Result<AuditEntry, ViewFault> 
         position: record.position.index,
         authentication: record
             .actor
-            .authentication()
+            .authentication
             .map_or("", |it| it.label())
             .into(),
     })

@@ -76,6 +76,7 @@ pub(super) async fn as_matcher(service: &Service, mut command: Command) -> Resul
         principal: Principal::new(MATCHER).map_err(unavailable)?,
         role: Role::Centre,
         admitted_by: service.facts.id,
+        authentication: None,
     };
     propose(
         service,

@@ -250,6 +250,7 @@ mod tests {
                     area: areas(["40"])[0],
                 },
                 admitted_by: NodeId(1),
+                authentication: None,
             },
             key,
             fingerprint: Fingerprint(*key.as_bytes()),

@@ -79,8 +79,10 @@ impl Service {
     pub(crate) fn recorded_actor(&self, context: &CallContext) -> Result<Actor, ErrorDetail> {
         let level = self.read_local(|view| view.features())?.level;
         let how = context.caller.authentication();
-        let how = how.filter(|_| level >= FeatureLevel::RELEASE_0_3);
-        Ok(context.actor().clone().authenticated_by(how))
+        Ok(Actor {
+            authentication: how.filter(|_| level >= FeatureLevel::RELEASE_0_3),
+            ..context.actor().clone()
+        })
     }
 
     /// The title of an organisation or purpose. Any caller may see it.

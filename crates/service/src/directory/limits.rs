@@ -122,6 +122,7 @@ mod tests {
                 principal: Principal::new(name).unwrap(),
                 role,
                 admitted_by: NodeId(1),
+                authentication: None,
             };
             (0..500)
                 .filter(|_| rates.admit(&actor, effect, now).is_ok())

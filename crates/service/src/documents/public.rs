@@ -91,6 +91,7 @@ impl Service {
             principal,
             role: Role::Agency,
             admitted_by: self.facts.id,
+            authentication: None,
         };
         let context = CallContext {
             caller: Arc::new(Authenticated {

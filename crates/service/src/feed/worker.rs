@@ -478,6 +478,7 @@ impl Worker {
             principal,
             role: Role::Agency,
             admitted_by: self.service.facts.id,
+            authentication: None,
         };
         Ok(CallContext {
             caller: Arc::new(Authenticated {

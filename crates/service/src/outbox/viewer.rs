@@ -140,7 +140,7 @@ impl<'a> Viewer<'a> {
     ) -> Result<v1::OutboxItem, ErrorDetail> {
         self.authorise(&receipt.officer)?;
         let mut shown = self.read(|view| item_from_receipt(view, tracking, receipt))?;
-        let site = self.service.site_of_node(receipt.officer.node());
+        let site = self.service.site_of_node(receipt.officer.admitted_by);
         shown.node = site.map(|it| it.node).unwrap_or_default();
         if self.is_operator() {
             shown.outcome = None;

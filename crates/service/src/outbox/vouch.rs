@@ -238,9 +238,7 @@ impl Batch<'_> {
                 if !speaks_for(self.service, self.units.list(), self.from, actor) {
                     return Err(self.untrusted(actor));
                 }
-                let how = actor.authentication();
                 actor.admitted_by = self.from;
-                *actor = actor.clone().authenticated_by(how);
             }
         }
         Ok(envelope)

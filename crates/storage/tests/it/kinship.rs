@@ -293,6 +293,7 @@ impl Town {
                 principal: Principal::new(officer).unwrap(),
                 role: Role::Centre,
                 admitted_by: NodeId(1),
+                authentication: None,
             },
             key: IdempotencyKey::new(NOW, self.rng.random()),
             fingerprint: Fingerprint(self.rng.random()),

@@ -191,7 +191,7 @@ pub fn provenance_to_wire(provenance: &Provenance) -> v1::Provenance {
         reason: reason_to_wire(provenance),
         authentication: provenance
             .actor
-            .authentication()
+            .authentication
             .map_or("", |it| it.label())
             .to_owned(),
     }

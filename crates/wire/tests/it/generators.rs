@@ -242,6 +242,7 @@ pub(crate) fn actor() -> BoxedStrategy<Actor> {
             principal,
             role,
             admitted_by: NodeId(node),
+            authentication: None,
         })
         .boxed()
 }

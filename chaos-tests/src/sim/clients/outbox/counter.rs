@@ -56,6 +56,7 @@ impl Process<'_> {
             principal: Principal::new(name).ok()?,
             role: Role::parse("registrar", PROVINCE).ok()?,
             admitted_by: NodeId(self.node.id()),
+            authentication: None,
         })
     }
 

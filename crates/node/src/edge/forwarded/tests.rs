@@ -20,6 +20,7 @@ fn actor(role: Role) -> Actor {
         principal: Principal::new("somebody@somewhere").expect("a principal"),
         role,
         admitted_by: NodeId(6),
+        authentication: None,
     }
 }
 

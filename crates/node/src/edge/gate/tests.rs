@@ -51,6 +51,7 @@ fn centre(not_after: i64) -> Peer {
         principal: Principal::new("centre@central").unwrap(),
         role: Role::Centre,
         admitted_by: NodeId(1),
+        authentication: None,
     };
     Peer(Ok(Arc::new(Authenticated {
         actor,
@@ -65,6 +66,7 @@ fn numbered(role: Role, number: usize) -> Authenticated {
             principal: Principal::new(&format!("caller-{number}@central")).unwrap(),
             role,
             admitted_by: NodeId(1),
+            authentication: None,
         },
         not_after: i64::MAX,
         certificate: bytes::Bytes::new(),

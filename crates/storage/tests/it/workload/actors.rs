@@ -18,6 +18,7 @@ pub(super) fn of_centre(command: &Command) -> Actor {
         principal: Principal::new(name).unwrap(),
         role: Role::Centre,
         admitted_by: NodeId(1),
+        authentication: None,
     }
 }
 
