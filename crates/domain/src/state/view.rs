@@ -185,11 +185,9 @@ pub trait View {
     #[doc(hidden)]
     fn household_at(
         &self,
-        _household: HouseholdId,
-        _version: VersionNumber,
-    ) -> Result<Option<HouseholdVersion>, ViewFault> {
-        Ok(None)
-    }
+        household: HouseholdId,
+        version: VersionNumber,
+    ) -> Result<Option<HouseholdVersion>, ViewFault>;
 
     /// The newest version of a short stay of a person; none if there is no such stay under this record.
     ///
@@ -202,9 +200,7 @@ pub trait View {
     /// # Errors
     /// The state could not be read.
     #[doc(hidden)]
-    fn stays_of(&self, _person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
-        Ok(Vec::new())
-    }
+    fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault>;
 
     /// The person to whom a number was ever given, even if it was cancelled since.
     ///
@@ -296,57 +292,43 @@ pub trait View {
     ///
     /// # Errors
     /// The state could not be read.
-    fn card_entry(&self, _key: &CardKey) -> Result<Option<CardValue>, ViewFault> {
-        Ok(None)
-    }
+    fn card_entry(&self, key: &CardKey) -> Result<Option<CardValue>, ViewFault>;
 
     /// A value of the directory; [`DirectoryView`](crate::directory::DirectoryView) has typed reads.
     ///
     /// # Errors
     /// The state could not be read.
-    fn directory_value(&self, _key: &DirectoryKey) -> Result<Option<DirectoryValue>, ViewFault> {
-        Ok(None)
-    }
+    fn directory_value(&self, key: &DirectoryKey) -> Result<Option<DirectoryValue>, ViewFault>;
 
     /// The first person indexed under a term. This is a point look-up, so absence is cheap.
     ///
     /// # Errors
     /// The state could not be read.
-    fn first_by_term(&self, _term: &Term) -> Result<Option<PersonId>, ViewFault> {
-        Ok(None)
-    }
+    fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault>;
 
     /// Up to `max` of the other persons under a term, in ascending order.
     ///
     /// # Errors
     /// The state could not be read.
-    fn others_by_term(&self, _term: &Term, _max: usize) -> Result<Vec<PersonId>, ViewFault> {
-        Ok(Vec::new())
-    }
+    fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault>;
 
     /// The quality counts of the residents of exactly these units.
     ///
     /// # Errors
     /// The state could not be read.
-    fn quality(&self, _locality: &Locality) -> Result<QualityCounts, ViewFault> {
-        Ok(QualityCounts::new())
-    }
+    fn quality(&self, locality: &Locality) -> Result<QualityCounts, ViewFault>;
 
     /// A row of the statistics; empty if none is stored.
     ///
     /// # Errors
     /// The state could not be read.
-    fn statistics_row(&self, _row: &RowKey) -> Result<Counts, ViewFault> {
-        Ok(Counts::new())
-    }
+    fn statistics_row(&self, row: &RowKey) -> Result<Counts, ViewFault>;
 
-    /// The feature level. A view that stores none is at the first level.
+    /// The feature level; the first if none is stored.
     ///
     /// # Errors
     /// The state could not be read.
-    fn features(&self) -> Result<Features, ViewFault> {
-        Ok(Features::default())
-    }
+    fn features(&self) -> Result<Features, ViewFault>;
 
     /// The counters.
     ///

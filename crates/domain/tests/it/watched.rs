@@ -3,6 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
+use banyan_domain::cards::{CardKey, CardValue};
+use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::indexes::{QualityCounts, Term};
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
@@ -49,6 +51,22 @@ impl View for Watched<'_> {
     fn first_by_term(&self, term: &Term) -> Result<Option<PersonId>, ViewFault> {
         self.note(LookUp::Term(*term));
         self.view.first_by_term(term)
+    }
+
+    fn others_by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+        self.view.others_by_term(term, max)
+    }
+
+    fn card_entry(&self, key: &CardKey) -> Result<Option<CardValue>, ViewFault> {
+        self.view.card_entry(key)
+    }
+
+    fn directory_value(&self, key: &DirectoryKey) -> Result<Option<DirectoryValue>, ViewFault> {
+        self.view.directory_value(key)
+    }
+
+    fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault> {
+        self.view.stays_of(person)
     }
 
     fn statistics_row(&self, row: &RowKey) -> Result<Counts, ViewFault> {
