@@ -171,11 +171,9 @@ impl Console {
                 let session =
                     self.sign_in
                         .complete(realm, headers, uri.query().unwrap_or_default());
-                session.await.inspect_err(|_| {
-                    self.service
-                        .metrics
-                        .authentication_failed("sign_in.console")
-                })
+                session
+                    .await
+                    .inspect_err(|_| self.gate.authentication_failed("sign_in.console"))
             }
             ("POST", ["sign-out"]) => Ok(self.sign_in.sign_out(headers)),
             ("GET", ["signed-out"]) if direct.is_some() => Err(CLOSE_BROWSER),

@@ -33,6 +33,7 @@ mod statistics;
 mod units;
 mod work;
 
+pub use access::refusals::Refusals;
 pub use caller::{Authenticated, CallContext, Deadline};
 pub use cards::images::prepare_portrait;
 pub use cluster::drills::Drills;

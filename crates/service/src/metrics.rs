@@ -411,12 +411,6 @@ impl Metrics {
             .inc();
     }
 
-    /// Summarises a refused certificate or sign-in in the access log.
-    pub fn authentication_failed(&self, reason: &'static str) {
-        self.access
-            .unauthenticated(banyan_wire::errors::Code::IdentityMissing, reason);
-    }
-
     /// Counts an access record that is on disk.
     pub fn access_recorded(&self, took: Duration) {
         self.access_records.inc();

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use banyan_consensus::network::{Accepted, Reloadable};
 use banyan_domain::Principal;
-use banyan_service::metrics::Metrics;
+use banyan_service::pipeline::admission::Gate;
 use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Permit};
 use banyan_service::pipeline::panics::contained;
 use rustls::ServerConfig;
@@ -44,25 +44,24 @@ pub type Connection = Accepted<Peer, Permit<Owner>>;
 type Owner = Option<Principal>;
 
 /// What an acceptor needs.
-#[derive(Debug)]
-pub struct AcceptorOptions<T = Arc<ServerConfig>> {
+pub struct AcceptorOptions {
     /// The name of the edge in metrics and logs: `client` or `http`.
     pub edge: &'static str,
     /// Where connections arrive.
     pub listener: TcpListener,
     /// How they are encrypted.
-    pub tls: T,
+    pub tls: Reloadable<ServerConfig>,
     /// Who may be behind them.
     pub authorities: Arc<Authorities>,
     /// Open connections at one time.
     pub connections_max: usize,
-    /// Where refusals are counted.
-    pub metrics: Arc<Metrics>,
+    /// Where refusals are counted and recorded.
+    pub gate: Arc<Gate>,
 }
 
 /// The loop that accepts until `stop`, to be run on a task, and the connections that it hands out.
 pub fn accept_connections(
-    options: AcceptorOptions<impl Into<Reloadable<ServerConfig>> + Send>,
+    options: AcceptorOptions,
     stop: CancellationToken,
 ) -> (impl Future<Output = ()> + Send, mpsc::Receiver<Connection>) {
     let (ready, connections) = mpsc::channel(READY_CONNECTIONS_MAX);
@@ -70,11 +69,10 @@ pub fn accept_connections(
 }
 
 async fn accept_loop(
-    options: AcceptorOptions<impl Into<Reloadable<ServerConfig>>>,
+    options: AcceptorOptions,
     stop: CancellationToken,
     ready: mpsc::Sender<Connection>,
 ) {
-    let tls = options.tls.into();
     let places = Arc::new(ConcurrencyLimiter::new(options.connections_max));
     let turns = ConcurrencyLimiter::new(HANDSHAKES_MAX);
     // Those not done when the loop ends are dropped with it.
@@ -95,15 +93,16 @@ async fn accept_loop(
         };
         let Ok(turn) = turns.take(&from, Instant::now()) else {
             options
+                .gate
                 .metrics
                 .tls_refused(options.edge, "too_many_handshakes");
             continue;
         };
         let handshake = Handshake {
             edge: options.edge,
-            acceptor: tls.current().into(),
+            acceptor: options.tls.current().into(),
             authorities: Arc::clone(&options.authorities),
-            metrics: Arc::clone(&options.metrics),
+            gate: Arc::clone(&options.gate),
             ready: ready.clone(),
             places: Arc::clone(&places),
             turn,
@@ -116,7 +115,7 @@ struct Handshake {
     edge: &'static str,
     acceptor: TlsAcceptor,
     authorities: Arc<Authorities>,
-    metrics: Arc<Metrics>,
+    gate: Arc<Gate>,
     ready: mpsc::Sender<Connection>,
     places: Arc<ConcurrencyLimiter<Owner>>,
     /// Among the handshakes under way.
@@ -133,15 +132,17 @@ impl Handshake {
             Ok(Ok(stream)) => stream,
             Ok(Err(error)) => {
                 let reason = refusal_reason(&error);
-                self.metrics.tls_refused(self.edge, reason);
+                self.gate.metrics.tls_refused(self.edge, reason);
                 if let Some(cause) = certificate_fault(reason) {
-                    self.metrics.authentication_failed(cause);
+                    self.gate.authentication_failed(cause);
                 }
                 tracing::debug!(edge = self.edge, reason, "TLS handshake refused");
                 return;
             }
             Err(_) => {
-                self.metrics.tls_refused(self.edge, "handshake_deadline");
+                self.gate
+                    .metrics
+                    .tls_refused(self.edge, "handshake_deadline");
                 return;
             }
         };
@@ -152,7 +153,7 @@ impl Handshake {
             && *fault != IdentityFault::Missing
         {
             // The connection stays: each request on it gets an answer that says why it is refused.
-            self.metrics.tls_refused(self.edge, fault.label());
+            self.gate.metrics.tls_refused(self.edge, fault.label());
             tracing::warn!(
                 edge = self.edge,
                 reason = fault.label(),
@@ -161,7 +162,9 @@ impl Handshake {
         }
         let owner = peer.as_ref().ok().map(|peer| peer.actor.principal.clone());
         let Ok(place) = self.places.take(&owner, Instant::now()) else {
-            self.metrics.tls_refused(self.edge, "too_many_connections");
+            self.gate
+                .metrics
+                .tls_refused(self.edge, "too_many_connections");
             return;
         };
         drop(self.turn);

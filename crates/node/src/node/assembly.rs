@@ -200,7 +200,7 @@ impl Node {
             started.edge_tasks.spawn_on(job, started.edge.handle());
         }
         let _ = started.service.set(service.clone());
-        let gate = started.gate(&parts);
+        let gate = started.gate(&parts, &service);
         let forwarded = Arc::new(Forwarded {
             parts: service.clone(),
             gate: Arc::clone(&gate),
@@ -363,10 +363,10 @@ impl Node {
             registry: RegistryService::new(service.clone()),
             admin: AdminService::new(service.clone()),
             health: health_service,
-            gate,
+            gate: Arc::clone(&gate),
         };
         let client_tls = self.certificates.grpc.clone();
-        let connections = self.accept(parts, "client", asynchronous("client", client)?, client_tls);
+        let connections = self.accept(&gate, "client", asynchronous("client", client)?, client_tls);
         let stop = self.edge_stop.clone();
         self.edge_tasks.spawn(async move {
             if let Err(error) = grpc::serve_with(grpc_parts, tokens, connections, stop).await {
@@ -376,7 +376,7 @@ impl Node {
 
         let http_parts = self.http_parts(parts, service.clone());
         let http_tls = self.certificates.http.clone();
-        let connections = self.accept(parts, "http", asynchronous("http", http)?, http_tls);
+        let connections = self.accept(&gate, "http", asynchronous("http", http)?, http_tls);
         let stop = self.edge_stop.clone();
         let tls_parts = http_parts.clone();
         self.edge_tasks.spawn(http::serve_api(
@@ -406,7 +406,7 @@ impl Node {
 
     fn accept(
         &self,
-        parts: &Edges,
+        gate: &Arc<Gate>,
         edge: &'static str,
         listener: tokio::net::TcpListener,
         tls: Reloadable<rustls::ServerConfig>,
@@ -417,14 +417,14 @@ impl Node {
             tls,
             authorities: Arc::clone(&self.certificates.authorities),
             connections_max: self.config.limits().connections_max(),
-            metrics: Arc::clone(&parts.metrics),
+            gate: Arc::clone(gate),
         };
         let (accepting, connections) = accept_connections(options, self.edge_stop.clone());
         self.edge_tasks.spawn(accepting);
         connections
     }
 
-    fn gate(&self, parts: &Edges) -> Arc<Gate> {
+    fn gate(&self, parts: &Edges, service: &Service) -> Arc<Gate> {
         let limits = self.config.limits();
         let consensus = self.consensus.clone();
         Arc::new(Gate {
@@ -441,6 +441,7 @@ impl Node {
             forwarded: ConcurrencyLimiter::new(limits.requests_in_flight_max()),
             deadline_max: limits.request_deadline_max(),
             metrics: Arc::clone(&parts.metrics),
+            refusals: Some(service.refusals()),
             clock: Arc::clone(&parts.clock),
             stop: self.edge_stop.clone(),
         })

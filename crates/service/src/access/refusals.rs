@@ -27,7 +27,8 @@ const CALLERS_MAX: usize = 1_000;
 const OTHER_CALLERS: &str = "*";
 const UNKNOWN_CALLER: &str = "?";
 
-pub(crate) struct Refusals {
+/// The log of the calls that a node has refused.
+pub struct Refusals {
     parts: Arc<ServiceParts>,
     window: Mutex<(i64, BTreeMap<String, Caller>)>,
 }
@@ -40,6 +41,12 @@ struct Caller {
 }
 
 impl Service {
+    /// The refusal log, which the node's gate shares.
+    #[must_use]
+    pub fn refusals(&self) -> Arc<Refusals> {
+        Arc::clone(&self.refusals)
+    }
+
     /// Records a call that this node has refused, if the error is a denial.
     pub(crate) async fn record_refusal(
         &self,
@@ -64,18 +71,11 @@ impl Service {
 }
 
 impl Refusals {
-    /// Also registers with the metrics, through which admission reports its refusals.
     pub(crate) fn new(parts: &Arc<ServiceParts>) -> Arc<Self> {
-        let refusals = Arc::new(Self {
+        Arc::new(Self {
             parts: Arc::clone(parts),
             window: Mutex::default(),
-        });
-        let _ = parts
-            .metrics
-            .access
-            .refusal_log
-            .set(Arc::downgrade(&refusals));
-        refusals
+        })
     }
 
     /// Queues the record of a denial. It is written even if the result is dropped.
@@ -160,6 +160,7 @@ impl Refusals {
     }
 
     /// For each reason and window, records the first failure and counts the rest in one summary.
+    /// `reason` must come from a fixed set of texts.
     pub(crate) fn record_unauthenticated(&self, code: Code, reason: &str) {
         let record = StoredAccess {
             time_ms: self.parts.clock.now_ms(),

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::limiter::{ConcurrencyLimiter, Counted, Counter, Permit};
 use super::panics::contained;
+use crate::access::refusals::Refusals;
 use crate::caller::{Authenticated, CallContext, Deadline};
 use crate::clock::SharedClock;
 use crate::metrics::{InFlight, Metrics};
@@ -59,6 +60,8 @@ pub struct Gate {
     pub deadline_max: Duration,
     /// Where requests are counted.
     pub metrics: Arc<Metrics>,
+    /// Where refusals are recorded for auditors. A gate without a service behind it has none.
+    pub refusals: Option<Arc<Refusals>>,
     /// For the validity of certificates and for durations.
     pub clock: SharedClock,
     /// Ends the streams of calls when the node stops: they take no more calls and answer those that they have.
@@ -114,8 +117,7 @@ impl Gate {
                 (FORWARDED, self.enter_forwarded(from, row, &caller, timeout))
             }
         };
-        let pass =
-            pass.inspect_err(|error| self.metrics.access.refused(&caller.actor, row.name, error));
+        let pass = pass.inspect_err(|error| self.record_refusal(&caller.actor, row.name, error));
         let pass = pass.map_err(|detail| self.refuse(name, detail))?;
         Ok(Admitted {
             gate: Arc::clone(self),
@@ -137,14 +139,23 @@ impl Gate {
         })
     }
 
-    /// Writes the access record of a call that an adapter refused.
+    /// Writes the access record of a call that was refused before its request was read.
     pub fn record_refusal(
         &self,
         actor: &banyan_domain::Actor,
         method: &'static str,
         detail: &ErrorDetail,
     ) {
-        self.metrics.access.refused(actor, method, detail);
+        if let Some(log) = &self.refusals {
+            drop(log.record(actor, method, ("", ""), detail));
+        }
+    }
+
+    /// Summarises a refused certificate or sign-in in the access log.
+    pub fn authentication_failed(&self, reason: &'static str) {
+        if let Some(log) = &self.refusals {
+            log.record_unauthenticated(Code::IdentityMissing, reason);
+        }
     }
 
     /// Counts a call that was refused before it ran, and returns the error.
@@ -158,12 +169,13 @@ impl Gate {
             | Code::AccessTokenInvalid
             | Code::Suspended),
         ) = detail.known_code()
+            && let Some(log) = &self.refusals
         {
             let reason = detail
                 .causes
                 .first()
                 .map_or(&detail.message, |it| &it.reason);
-            self.metrics.access.unauthenticated(code, reason);
+            log.record_unauthenticated(code, reason);
         }
         detail
     }

@@ -41,6 +41,7 @@ fn gate_with(places: usize, room: BackpressureCheck) -> GateLayer {
         forwarded: ConcurrencyLimiter::new(places),
         deadline_max: Duration::from_millis(200),
         metrics: Arc::new(Metrics::new("c", "n", "s")),
+        refusals: None,
         clock: Arc::new(Shown(Mutex::new(1_000_000))),
         stop: CancellationToken::new(),
     }))
