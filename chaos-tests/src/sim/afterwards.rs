@@ -471,7 +471,11 @@ fn check_itself(observer: &Observer, image: &Image) -> Result<(), ViewFault> {
     {
         let invariant = match promise {
             Stored::HistoryIsGapless | Stored::EventsAreWhole => Invariant::HistoryGapless,
-            Stored::LinksAreTwoSided | Stored::LinksEndWithLife => Invariant::LinksTwoSided,
+            Stored::LinksAreTwoSided
+            | Stored::LinksEndWithLife
+            | Stored::FormLinksAreStated
+            | Stored::VoidRecordsHaveNoLinks
+            | Stored::FamiliesAreDerived => Invariant::LinksTwoSided,
             Stored::OneValidCard => Invariant::OneValidCard,
             _ => Invariant::IndexesAgree,
         };

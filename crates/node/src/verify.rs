@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use banyan_node::config::NodeConfig;
 use banyan_node::internal::verify;
-use banyan_storage::internal::IntegrityReport;
+use banyan_storage::IntegrityReport;
 use clap::Args;
 use serde::Serialize;
 

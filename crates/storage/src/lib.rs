@@ -112,7 +112,6 @@ pub mod internal {
     pub use crate::shadow::Shadow;
     pub use crate::staging::mark_resumable;
     pub use crate::state::changed::first_where_not;
-    pub use crate::state::examine::{Check, IntegrityReport, Violation, examine};
     pub use crate::state::{Likeness, WorkRange, registers};
     pub use crate::stores::check_directory;
 }

@@ -8,7 +8,7 @@ use std::num::NonZeroUsize;
 use std::thread;
 
 use banyan_domain::ViewFault;
-use banyan_storage::{Fault, IntegrityReport, internal};
+use banyan_storage::{Fault, IntegrityReport};
 
 use super::error::StartError;
 use super::opening::open_stopped;
@@ -46,27 +46,15 @@ pub(super) fn forget(config: &NodeConfig) -> io::Result<()> {
 }
 
 /// Holds the whole state of a node against itself; `told` hears how far it has come. Changes nothing but what every opening does, and goes on where one was interrupted
-/// unless `anew`. Blocks.
-///
-/// # Errors
-/// [`ExamineError`].
-pub fn examine(
-    config: &NodeConfig,
-    anew: bool,
-    mut told: impl FnMut(&IntegrityReport),
-) -> Result<IntegrityReport, ExamineError> {
-    verify(config, anew, |it| told(&it.released())).map(|it| it.released())
-}
-
-/// Like [`examine`], but reports each violation under its own check.
+/// unless `restart`. Blocks.
 ///
 /// # Errors
 /// [`ExamineError`].
 pub fn verify(
     config: &NodeConfig,
     restart: bool,
-    mut told: impl FnMut(&internal::IntegrityReport),
-) -> Result<internal::IntegrityReport, ExamineError> {
+    mut told: impl FnMut(&IntegrityReport),
+) -> Result<IntegrityReport, ExamineError> {
     let stores = open_stopped(config)?;
     let notes = config.data_dir().join(NOTES);
     if restart {
@@ -75,7 +63,7 @@ pub fn verify(
     let found = stores.state.view().map(|view| {
         let threads = thread::available_parallelism().map_or(1, NonZeroUsize::get);
         let view = view.for_one_pass();
-        internal::examine(&view, threads, Some(&notes), |found| {
+        view.examine_noting(threads, Some(&notes), &mut |found| {
             told(found);
             true
         })

@@ -22,7 +22,7 @@ mod watch;
 pub use assembly::{Node, NodeConsensus};
 pub use banyan_service::cluster::plan::planned_members;
 pub use error::{Ended, StartError};
-pub use examining::{ExamineError, examine};
+pub use examining::ExamineError;
 pub use listeners::Listeners;
 pub use loading::{Added, Loading, LoadingError};
 pub(crate) use opening::store_options;

@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Instant;
 
 use banyan_domain::View as _;
-use banyan_storage::internal::{self, IntegrityReport, Violation};
+use banyan_storage::{IntegrityReport, Violation};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, VerificationStatus};
 
@@ -107,7 +107,7 @@ pub(crate) async fn start_verification(
         let view = view.for_one_pass();
         // These threads run at a lower priority than request handlers.
         let threads = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-        let ended = internal::examine(&view, threads, None, |found| match told.upgrade() {
+        let ended = view.examine(threads, |found| match told.upgrade() {
             Some(verification) => {
                 verification.tell(found);
                 true

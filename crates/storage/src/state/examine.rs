@@ -15,7 +15,6 @@ mod invariant;
 mod notes;
 mod parts;
 mod receipts;
-pub(super) mod released;
 mod stays;
 mod work;
 
@@ -40,7 +39,7 @@ use super::reservations::Series;
 use super::schema::{self, Family};
 use super::view::{StateView, fault};
 use expected::{Entry, Sum};
-pub use invariant::{Check, Invariant, Violation};
+pub use invariant::{Invariant, Violation};
 use notes::Notes;
 
 /// Breaches that are told one by one; the others are counted.
@@ -88,16 +87,11 @@ impl IntegrityReport {
         self.breach(Invariant::HistoryIsGapless, Some(PersonId(person)), what);
     }
 
-    fn breach(
-        &mut self,
-        promise: impl Into<Check>,
-        person: Option<PersonId>,
-        what: impl Into<String>,
-    ) {
+    fn breach(&mut self, promise: Invariant, person: Option<PersonId>, what: impl Into<String>) {
         self.breaches_total += 1;
         if self.breaches.len() < BREACHES_TOLD_MAX {
             self.breaches.push(Violation {
-                promise: promise.into(),
+                promise,
                 person,
                 what: what.into(),
             });
@@ -164,21 +158,26 @@ struct Part {
     found: IntegrityReport,
 }
 
-/// Like [`StateView::examine_noting`], but reports each violation under its own [`Check`].
-///
-/// # Errors
-/// A record cannot be read.
-pub fn examine<S: Records + Sync>(
-    view: &StateView<S>,
-    threads: usize,
-    notes: Option<&Path>,
-    mut goes_on: impl FnMut(&IntegrityReport) -> bool,
-) -> Result<IntegrityReport, ViewFault> {
-    view.examine_all(threads, notes, &mut goes_on)
-}
-
 impl<S: Records + Sync> StateView<S> {
-    fn examine_all(
+    /// Checks the integrity of the whole state, and blocks meanwhile. `goes_on` receives the
+    /// progress, and stops the check by returning `false`.
+    ///
+    /// # Errors
+    /// A record cannot be read.
+    pub fn examine(
+        &self,
+        threads: usize,
+        mut goes_on: impl FnMut(&IntegrityReport) -> bool,
+    ) -> Result<IntegrityReport, ViewFault> {
+        self.examine_noting(threads, None, &mut goes_on)
+    }
+
+    /// Also saves the progress in the file `notes`, so that an interrupted check of the same state
+    /// resumes. The file is removed at the end, and ignored if it cannot be read or written.
+    ///
+    /// # Errors
+    /// As [`examine`](Self::examine).
+    pub fn examine_noting(
         &self,
         threads: usize,
         notes: Option<&Path>,

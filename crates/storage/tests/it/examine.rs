@@ -5,7 +5,6 @@ use banyan_domain::{
     HouseholdVersion, LifeStatus, Link, PersonId, PersonVersion, Place, RelationToHead,
     RelationshipRole, Residence, VersionNumber, View,
 };
-use banyan_storage::internal::{Check, examine};
 use banyan_storage::schema;
 use banyan_storage::{IntegrityReport, Invariant, StateView, Violation};
 use banyan_wire::record;
@@ -92,7 +91,8 @@ fn an_interrupted_examination_goes_on_where_it_was() {
     let mut memory = Memory::filled();
     let whole = memory.examine();
     let interrupted =
-        StateView::over(memory.clone()).examine_noting(2, Some(&notes), |found| found.persons == 0);
+        StateView::over(memory.clone())
+            .examine_noting(2, Some(&notes), &mut |found| found.persons == 0);
     assert!(!interrupted.unwrap().finished);
     // Whoever is not looked at again can have any record.
     let mut person = memory.married();
@@ -101,7 +101,7 @@ fn an_interrupted_examination_goes_on_where_it_was() {
     memory.put_version(&person);
     let again = |memory: &Memory| {
         let view = StateView::over(memory.clone());
-        view.examine_noting(2, Some(&notes), |_| true).unwrap()
+        view.examine_noting(2, Some(&notes), &mut |_| true).unwrap()
     };
     let resumed = again(&memory);
     assert_eq!(resumed.seen_before, whole.persons);
@@ -125,7 +125,7 @@ fn notes_that_are_damaged_old_or_of_a_copy_vouch_for_nobody() {
     let [folder, copy] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (notes, copied) = (folder.path().join("notes"), copy.path().join("notes"));
     let view = StateView::over(Memory::filled());
-    let interrupted = view.examine_noting(2, Some(&notes), |found| found.persons == 0);
+    let interrupted = view.examine_noting(2, Some(&notes), &mut |found| found.persons == 0);
     assert!(!interrupted.unwrap().finished);
     let sound = std::fs::read(&notes).unwrap();
     let seen_before = |path: &std::path::Path, bytes: &[u8], hours: u64| {
@@ -134,7 +134,7 @@ fn notes_that_are_damaged_old_or_of_a_copy_vouch_for_nobody() {
         let written = file.metadata().unwrap().modified().unwrap();
         let age = std::time::Duration::from_hours(hours);
         file.set_modified(written - age).unwrap();
-        let examined = view.examine_noting(2, Some(path), |_| true).unwrap();
+        let examined = view.examine_noting(2, Some(path), &mut |_| true).unwrap();
         assert_eq!(examined.breaches_total, 0);
         examined.seen_before
     };
@@ -301,7 +301,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
 }
 
 #[test]
-fn newer_checks_have_their_own_names_and_keep_the_released_ones() {
+fn faults_of_families_are_reported_under_their_own_invariants() {
     let whole = Memory::filled();
     let voided = |mut person: PersonVersion| {
         person.findings.push(Finding {
@@ -313,27 +313,20 @@ fn newer_checks_have_their_own_names_and_keep_the_released_ones() {
     let mut unnamed = whole.married();
     unnamed.links.iter_mut().for_each(|it| it.from_forms = true);
     std::sync::Arc::make_mut(&mut unnamed.data).spouse = None;
-    for (person, check, released) in [
-        (
-            unnamed,
-            Check::FormLinksAreStated,
-            Invariant::LinksAreTwoSided,
-        ),
-        (
-            voided(whole.married()),
-            Check::VoidRecordsHaveNoLinks,
-            Invariant::LinksAreTwoSided,
-        ),
+    for (person, invariant) in [
+        (unnamed, Invariant::FormLinksAreStated),
+        (voided(whole.married()), Invariant::VoidRecordsHaveNoLinks),
         (
             voided(whole.at_home()),
-            Check::VoidRecordsHaveNoHousehold,
-            Invariant::HouseholdsAreWhole,
+            Invariant::VoidRecordsHaveNoHousehold,
         ),
     ] {
         let mut memory = whole.clone();
         memory.put_version(&person);
-        let found = examine(&StateView::over(memory.clone()), 1, None, |_| true).unwrap();
-        let at = found.breaches.iter().position(|it| it.promise == check);
-        assert_eq!(memory.examine().breaches[at.unwrap()].promise, released);
+        let found = memory.examine().breaches;
+        assert!(
+            found.iter().any(|it| it.promise == invariant),
+            "{invariant:?}: {found:?}"
+        );
     }
 }

@@ -3,7 +3,7 @@
 use banyan_domain::internal::{Feature, has_drifted};
 use banyan_domain::{OverlayView, PersonVersion, RelationshipRole, View as _, ViewFault};
 
-use super::{Check, IntegrityReport, Invariant};
+use super::{IntegrityReport, Invariant};
 use crate::state::records::Records;
 use crate::state::view::StateView;
 
@@ -17,11 +17,11 @@ impl<S: Records> StateView<S> {
         let (data, whose) = (&person.data, Some(person.person));
         if person.is_voided() && person.residence.is_some() {
             let what = "the record is voided but has a household";
-            found.breach(Check::VoidRecordsHaveNoHousehold, whose, what);
+            found.breach(Invariant::VoidRecordsHaveNoHousehold, whose, what);
         }
         if person.is_voided() && person.links.iter().any(|link| !link.is_void()) {
             let what = "the record is voided but has a valid link";
-            found.breach(Check::VoidRecordsHaveNoLinks, whose, what);
+            found.breach(Invariant::VoidRecordsHaveNoLinks, whose, what);
         }
         // From level 4 a household's address can be corrected, and a closed record never changes.
         let may_differ = person.has_residence_from_form()
@@ -43,12 +43,12 @@ impl<S: Records> StateView<S> {
         match has_drifted(cached, person) {
             Ok(false) => {}
             Ok(true) => found.breach(
-                Check::FamiliesAreDerived,
+                Invariant::FamiliesAreDerived,
                 whose,
                 "the stored family differs",
             ),
             Err(ViewFault::Unreadable(what)) => {
-                found.breach(Check::FamiliesAreDerived, whose, what)
+                found.breach(Invariant::FamiliesAreDerived, whose, what)
             }
             Err(fault) => return Err(fault),
         }
@@ -84,7 +84,7 @@ impl<S: Records> StateView<S> {
             }
             if !is_named {
                 let what = format!("the record does not name its {}", link.tie.label());
-                found.breach(Check::FormLinksAreStated, whose, what);
+                found.breach(Invariant::FormLinksAreStated, whose, what);
             }
         }
         Ok(())

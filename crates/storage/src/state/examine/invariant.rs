@@ -4,8 +4,6 @@ use banyan_domain::PersonId;
 use serde::{Deserialize, Serialize};
 
 /// What a state promises by itself, whatever was applied.
-///
-/// Callers may match this enum exhaustively, so it gains no variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Invariant {
     /// Persons, and the versions of each, are numbered without gaps.
@@ -46,6 +44,14 @@ pub enum Invariant {
     CardFilesAreIndexed,
     /// The histories and indexes of the directory match its entries.
     DirectoryIsIndexed,
+    /// A record names the spouse and the parents to whom forms link it.
+    FormLinksAreStated,
+    /// A voided record has no valid link.
+    VoidRecordsHaveNoLinks,
+    /// A voided record is in no household.
+    VoidRecordsHaveNoHousehold,
+    /// A record's links, relatives and household are those that the entered facts give.
+    FamiliesAreDerived,
 }
 
 impl Invariant {
@@ -72,61 +78,19 @@ impl Invariant {
             Self::TasksAreListed => "what is to be done is listed",
             Self::OfficersLeadHome => "officers are persons on record",
             Self::UnitsFollowReforms => "administrative units follow from the reforms",
-        }
-    }
-}
-
-/// Every invariant that is checked. New ones go here, because [`Invariant`] cannot grow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Check {
-    /// An invariant of the released API.
-    Released(Invariant),
-    /// A record names the spouse and the parents to whom forms link it.
-    FormLinksAreStated,
-    /// A voided record has no valid link.
-    VoidRecordsHaveNoLinks,
-    /// A voided record is in no household.
-    VoidRecordsHaveNoHousehold,
-    /// A record's links, relatives and household are those that the entered facts give.
-    FamiliesAreDerived,
-}
-
-impl Check {
-    /// The name that users see.
-    #[must_use]
-    pub const fn words(self) -> &'static str {
-        match self {
-            Self::Released(invariant) => invariant.words(),
             Self::FormLinksAreStated => "links from forms are stated on them",
             Self::VoidRecordsHaveNoLinks => "voided records have no relatives",
             Self::VoidRecordsHaveNoHousehold => "voided records have no household",
             Self::FamiliesAreDerived => "families follow from the entered facts",
         }
     }
-
-    /// The invariant under which the released API reports this one.
-    pub(super) const fn released(self) -> Invariant {
-        match self {
-            Self::Released(invariant) => invariant,
-            Self::FamiliesAreDerived | Self::FormLinksAreStated | Self::VoidRecordsHaveNoLinks => {
-                Invariant::LinksAreTwoSided
-            }
-            Self::VoidRecordsHaveNoHousehold => Invariant::HouseholdsAreWhole,
-        }
-    }
-}
-
-impl From<Invariant> for Check {
-    fn from(invariant: Invariant) -> Self {
-        Self::Released(invariant)
-    }
 }
 
 /// A failed check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The check.
-    pub promise: Check,
+    /// The invariant that does not hold.
+    pub promise: Invariant,
     /// The record concerned, if there is one.
     pub person: Option<PersonId>,
     /// What was found, without personal data.

@@ -14,7 +14,7 @@ use banyan_domain::PersonId;
 use banyan_io::durable;
 use serde::{Deserialize, Serialize};
 
-use super::{Check, IntegrityReport, PART, Tally, Violation};
+use super::{IntegrityReport, Invariant, PART, Tally, Violation};
 use crate::identity::FORMAT_VERSION;
 use crate::state::view::Applied;
 
@@ -60,7 +60,7 @@ struct Written<'a> {
     tally: &'a Tally,
     persons: u64,
     versions: u64,
-    breaches: Vec<(Check, Option<u64>, &'a str)>,
+    breaches: Vec<(Invariant, Option<u64>, &'a str)>,
     breaches_total: u64,
 }
 
@@ -71,7 +71,7 @@ struct Read {
     tally: Tally,
     persons: u64,
     versions: u64,
-    breaches: Vec<(Check, Option<u64>, String)>,
+    breaches: Vec<(Invariant, Option<u64>, String)>,
     breaches_total: u64,
 }
 
@@ -106,7 +106,7 @@ impl<'a> Notes<'a> {
         if read.state != self.state {
             return None;
         }
-        let breach = |(promise, person, what): (Check, Option<u64>, String)| Violation {
+        let breach = |(promise, person, what): (Invariant, Option<u64>, String)| Violation {
             promise,
             person: person.map(PersonId),
             what,
