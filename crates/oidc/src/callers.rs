@@ -13,8 +13,7 @@ use banyan_wire::v1::ErrorDetail;
 use serde_json::Value;
 
 use crate::provider::{FETCH_PAUSE, Signer};
-use crate::token_use::TokenRefusal;
-use crate::{Provider, ProviderError, Realm, Settings, TokenError, TokenRules, token_use};
+use crate::{Provider, ProviderError, Realm, Settings, TokenError, token_use};
 
 const TOKEN_BYTES_MAX: usize = 8 << 10;
 
@@ -40,18 +39,6 @@ impl Providers {
         directory: &Path,
         clock: &SharedClock,
     ) -> Result<Self, ProviderError> {
-        let all = settings
-            .iter()
-            .map(|it| (it.clone(), TokenRules::default()));
-        Self::open_with(&Vec::from_iter(all), directory, clock)
-    }
-
-    /// Like [`Self::open`], with rules for each provider's tokens.
-    pub fn open_with(
-        settings: &[(Settings, TokenRules)],
-        directory: &Path,
-        clock: &SharedClock,
-    ) -> Result<Self, ProviderError> {
         let open = |settings| Provider::open(settings, directory, Arc::clone(clock)).map(Arc::new);
         settings
             .iter()
@@ -69,9 +56,20 @@ impl Providers {
     /// # Errors
     /// The token is not valid, or its key cannot be fetched.
     pub async fn account(&self, token: &str) -> Result<Account, TokenError> {
-        authenticate(self, token)
-            .await
-            .map_err(TokenRefusal::released)
+        if token.len() > TOKEN_BYTES_MAX {
+            return Err(TokenError::Malformed);
+        }
+        // These claims only select the provider, which then verifies them.
+        let claims: Value = jsonwebtoken::dangerous::insecure_decode_claims(token)
+            .map_err(|_| TokenError::Malformed)?;
+        let audiences = token_use::audiences(&claims);
+        let provider = self.0.iter().find(|provider| {
+            let Settings {
+                issuer, audience, ..
+            } = provider.settings();
+            claims["iss"] == *issuer && audiences.iter().any(|it| it == audience)
+        });
+        provider.ok_or(TokenError::OtherParty)?.account(token).await
     }
 }
 
@@ -81,9 +79,23 @@ impl Provider {
     /// # Errors
     /// As [`Providers::account`].
     pub async fn account(&self, token: &str) -> Result<Account, TokenError> {
-        authenticate_with(self, token)
-            .await
-            .map_err(TokenRefusal::released)
+        let claims = self.verify(token, &self.settings.audience).await?;
+        let header = jsonwebtoken::decode_header(token).map_err(|_| TokenError::Malformed)?;
+        token_use::check_access(
+            &self.settings,
+            &header.typ.unwrap_or_default(),
+            &claims.values,
+        )?;
+        let subject = claims.values[&self.settings.claim]
+            .as_str()
+            .filter(|it| !it.is_empty());
+        Ok(Account {
+            realm: self.settings.realm,
+            subject: subject.ok_or(TokenError::NoSubject)?.to_owned(),
+            expires: claims.expires,
+            token: token.to_owned(),
+            signer: self.signer(&claims),
+        })
     }
 
     /// Checks an account's token against the provider's current keys.
@@ -91,46 +103,6 @@ impl Provider {
         let audience = &self.settings.audience;
         self.verify(&account.token, audience).await.map(drop)
     }
-}
-
-/// Like [`Providers::account`], with the exact cause of a refusal.
-pub async fn authenticate(providers: &Providers, token: &str) -> Result<Account, TokenRefusal> {
-    if token.len() > TOKEN_BYTES_MAX {
-        return Err(TokenError::Malformed.into());
-    }
-    // These claims only select the provider, which then verifies them.
-    let claims: Value = jsonwebtoken::dangerous::insecure_decode_claims(token)
-        .map_err(|_| TokenError::Malformed)?;
-    let audiences = token_use::audiences(&claims);
-    let provider = providers.0.iter().find(|provider| {
-        let Settings {
-            issuer, audience, ..
-        } = provider.settings();
-        claims["iss"] == *issuer && audiences.iter().any(|it| it == audience)
-    });
-    authenticate_with(provider.ok_or(TokenError::OtherParty)?, token).await
-}
-
-/// Like [`Provider::account`], with the exact cause of a refusal.
-pub async fn authenticate_with(provider: &Provider, token: &str) -> Result<Account, TokenRefusal> {
-    let claims = provider.verify(token, &provider.settings.audience).await?;
-    let header = jsonwebtoken::decode_header(token).map_err(|_| TokenError::Malformed)?;
-    token_use::check_access(
-        &provider.settings,
-        &provider.rules,
-        &header.typ.unwrap_or_default(),
-        &claims.values,
-    )?;
-    let subject = claims.values[&provider.settings.claim]
-        .as_str()
-        .filter(|it| !it.is_empty());
-    Ok(Account {
-        realm: provider.settings.realm,
-        subject: subject.ok_or(TokenError::NoSubject)?.to_owned(),
-        expires: claims.expires,
-        token: token.to_owned(),
-        signer: provider.signer(&claims),
-    })
 }
 
 /// The holder of a valid access token.
@@ -205,25 +177,6 @@ impl From<TokenError> for ErrorDetail {
                     .with_retry_after(FETCH_PAUSE)
             }
             _ => Self::new(Code::AccessTokenInvalid, error.to_string()),
-        }
-    }
-}
-
-impl From<TokenRefusal> for ErrorDetail {
-    fn from(refusal: TokenRefusal) -> Self {
-        match refusal {
-            TokenRefusal::Released(error) => error.into(),
-            _ => Self::new(Code::AccessTokenInvalid, refusal.to_string()),
-        }
-    }
-}
-
-impl From<TokenRefusal> for ProviderError {
-    fn from(refusal: TokenRefusal) -> Self {
-        match refusal {
-            TokenRefusal::Released(error) => error.into(),
-            TokenRefusal::NotAccessToken => Self::Invalid("its access token is not marked as one"),
-            TokenRefusal::OtherClient => Self::Invalid("its access token is for another client"),
         }
     }
 }

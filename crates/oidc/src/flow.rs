@@ -172,7 +172,7 @@ impl Provider {
 
     fn resource(&self) -> Option<(&str, &str)> {
         let audience = self.settings.audience.as_str();
-        (self.rules.request_resource && Url::parse(audience).is_ok())
+        (self.settings.request_resource && Url::parse(audience).is_ok())
             .then_some(("resource", audience))
     }
 

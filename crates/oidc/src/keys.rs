@@ -17,8 +17,6 @@ const CLOCK_SKEW: i64 = 60;
 const LIFETIME_MAX: i64 = 24 * 3_600;
 
 /// Why a token was not accepted. Never holds any part of the token.
-///
-/// Callers may match this enum exhaustively, so it gains no variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     #[error("the token is not a signed JWT access token of at most 8 KiB")]
@@ -37,6 +35,10 @@ pub enum TokenError {
     NoSubject,
     #[error("the token is bound to a client's key, which is not supported")]
     Bound,
+    #[error("the token is not an access token; ID tokens are not accepted")]
+    NotAccessToken,
+    #[error("the token was issued to a client that is not configured")]
+    OtherClient,
     #[error("the token's signing key is not cached and the identity provider is unavailable")]
     Unavailable,
 }

@@ -15,12 +15,10 @@ pub use callers::{Account, Providers, forwarded_token};
 pub use flow::{Grant, Secret};
 pub use keys::TokenError;
 pub use provider::Provider;
-pub use settings::{Realm, Settings, TokenRules, parse_endpoint};
+pub use settings::{Realm, Settings, parse_endpoint};
 pub use transport::{ProviderError, http_client};
 
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::callers::{authenticate, authenticate_with};
-    pub use crate::token_use::TokenRefusal;
 }

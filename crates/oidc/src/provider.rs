@@ -17,7 +17,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::keys::{Claims, KeySet};
-use crate::{ProviderError, Settings, TokenError, TokenRules, parse_endpoint, transport};
+use crate::{ProviderError, Settings, TokenError, parse_endpoint, transport};
 
 /// The shortest pause between two fetches.
 pub(crate) const FETCH_PAUSE: Duration = Duration::from_secs(1);
@@ -88,7 +88,6 @@ impl Signer {
 /// An identity provider and its last known keys.
 pub struct Provider {
     pub(crate) settings: Settings,
-    pub(crate) rules: TokenRules,
     pub(crate) http: reqwest::Client,
     pub(crate) client_secret: Option<String>,
     clock: SharedClock,
@@ -105,7 +104,7 @@ impl Provider {
         reason = "runs at the start, or on a `Resource`"
     )]
     pub(crate) fn open(
-        (settings, rules): &(Settings, TokenRules),
+        settings: &Settings,
         directory: &Path,
         clock: SharedClock,
     ) -> Result<Self, ProviderError> {
@@ -125,7 +124,6 @@ impl Provider {
             http: transport::http_client(settings.ca_file.as_deref(), issuer.scheme() == "https")?,
             client_secret: secret.transpose()?.map(|text| text.trim().to_owned()),
             settings: settings.clone(),
-            rules: rules.clone(),
             clock,
             cache_file,
             state: watch::Sender::new(State {

@@ -37,12 +37,6 @@ pub struct Settings {
     /// Replaces the system's CAs.
     pub ca_file: Option<PathBuf>,
     pub key_refresh: Duration,
-}
-
-/// The keys of that section that [`Settings`] cannot gain, because it is closed.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct TokenRules {
     /// Access tokens must have the `typ` header of RFC 9068.
     pub require_typ: bool,
     /// The provider gives access tokens and ID tokens one audience, the client id.
@@ -51,17 +45,6 @@ pub struct TokenRules {
     pub request_resource: bool,
     /// The clients whose access tokens are accepted; empty for all.
     pub clients: Vec<String>,
-}
-
-impl Default for TokenRules {
-    fn default() -> Self {
-        Self {
-            require_typ: false,
-            shared_audience: false,
-            request_resource: true,
-            clients: Vec::new(),
-        }
-    }
 }
 
 /// Parses the URL of an issuer or one of its endpoints.

@@ -3,32 +3,10 @@
 
 use serde_json::Value;
 
-use crate::{Settings, TokenError, TokenRules};
+use crate::{Settings, TokenError};
 
 /// How long before the end of a sign-in the user must have authenticated, in seconds.
 const AUTHENTICATION_AGE_MAX: i64 = 300;
-
-/// Every reason to refuse a token. New ones go here, because [`TokenError`] cannot grow.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum TokenRefusal {
-    #[error(transparent)]
-    Released(#[from] TokenError),
-    #[error("the token is not an access token; ID tokens are not accepted")]
-    NotAccessToken,
-    #[error("the token was issued to a client that is not configured")]
-    OtherClient,
-}
-
-impl TokenRefusal {
-    /// The nearest cause that the released API has.
-    pub(crate) fn released(self) -> TokenError {
-        match self {
-            Self::Released(error) => error,
-            Self::NotAccessToken => TokenError::Malformed,
-            Self::OtherClient => TokenError::OtherParty,
-        }
-    }
-}
 
 pub(crate) fn audiences(claims: &Value) -> &[Value] {
     let audience = &claims["aud"];
@@ -40,38 +18,37 @@ pub(crate) fn audiences(claims: &Value) -> &[Value] {
 /// Checks a bearer token. `typ` is from its header.
 pub(crate) fn check_access(
     settings: &Settings,
-    rules: &TokenRules,
     typ: &str,
     claims: &Value,
-) -> Result<(), TokenRefusal> {
+) -> Result<(), TokenError> {
     let has = |names: &[&str]| names.iter().any(|it| claims.get(it).is_some());
     let is_typed = typ.to_ascii_lowercase().trim_start_matches("application/") == "at+jwt";
     // Keycloak writes `typ` among the claims, and Cognito `token_use`.
     let stated = claims["typ"].as_str().or(claims["token_use"].as_str());
     let is_access = match stated.map(str::to_ascii_lowercase).as_deref() {
         Some("id" | "refresh" | "offline" | "logout") => false,
-        _ if is_typed || rules.require_typ => is_typed,
+        _ if is_typed || settings.require_typ => is_typed,
         Some("bearer" | "access") => true,
         _ if has(&["scope", "scp"]) => true,
         _ => {
             let is_console =
                 |it: &Value| it.as_str().is_some() && it.as_str() == settings.client_id.as_deref();
-            !(rules.shared_audience
+            !(settings.shared_audience
                 || has(&["nonce", "at_hash", "c_hash", "events"])
                 || audiences(claims).iter().any(is_console))
         }
     };
     if !is_access {
-        return Err(TokenRefusal::NotAccessToken);
+        return Err(TokenError::NotAccessToken);
     }
     let client = ["azp", "client_id", "appid"]
         .iter()
         .find_map(|it| claims[it].as_str());
-    let mut allowed = rules.clients.iter().chain(&settings.client_id);
-    if rules.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
+    let mut allowed = settings.clients.iter().chain(&settings.client_id);
+    if settings.clients.is_empty() || allowed.any(|it| Some(it.as_str()) == client) {
         return Ok(());
     }
-    Err(TokenRefusal::OtherClient)
+    Err(TokenError::OtherClient)
 }
 
 /// Checks the ID token of a sign-in against its access token (OpenID Connect Core, 3.1.3.7).
@@ -111,7 +88,6 @@ mod tests {
 
     use super::*;
 
-    /// Has the fields of release 0.2.0, and must compile without more.
     fn settings() -> Settings {
         Settings {
             realm: crate::Realm::Officers,
@@ -123,16 +99,20 @@ mod tests {
             scope: "openid".into(),
             ca_file: None,
             key_refresh: Default::default(),
+            require_typ: false,
+            shared_audience: false,
+            request_resource: true,
+            clients: Vec::new(),
         }
     }
 
     #[test]
     fn only_access_tokens_of_allowed_clients_are_bearer_tokens() {
-        let [usual, mut typed, mut shared, mut listed] = <[TokenRules; 4]>::default();
+        let [usual, mut typed, mut shared, mut listed] = [(); 4].map(|()| settings());
         typed.require_typ = true;
         shared.shared_audience = true;
         listed.clients.push("batch".into());
-        for (rules, typ, claims, accepted) in [
+        for (settings, typ, claims, accepted) in [
             (&usual, "JWT", json!({"aud": "api"}), true),
             (&usual, "JWT", json!({"typ": "Bearer", "nonce": "n"}), true),
             (&usual, "at+jwt", json!({"typ": "ID"}), false),
@@ -164,12 +144,12 @@ mod tests {
             (&listed, "JWT", json!({"azp": "other"}), false),
             (&listed, "JWT", json!({}), false),
         ] {
-            let cause = match rules.clients.is_empty() {
-                true => TokenRefusal::NotAccessToken,
-                false => TokenRefusal::OtherClient,
+            let cause = match settings.clients.is_empty() {
+                true => TokenError::NotAccessToken,
+                false => TokenError::OtherClient,
             };
             assert_eq!(
-                check_access(&settings(), rules, typ, &claims).err(),
+                check_access(settings, typ, &claims).err(),
                 (!accepted).then_some(cause),
                 "{typ} {claims}"
             );

@@ -28,7 +28,17 @@ pub enum ProviderError {
     #[error("invalid response from the identity provider: {0}")]
     Invalid(&'static str),
     #[error(transparent)]
-    Token(#[from] TokenError),
+    Token(TokenError),
+}
+
+impl From<TokenError> for ProviderError {
+    fn from(error: TokenError) -> Self {
+        match error {
+            TokenError::NotAccessToken => Self::Invalid("its access token is not marked as one"),
+            TokenError::OtherClient => Self::Invalid("its access token is for another client"),
+            _ => Self::Token(error),
+        }
+    }
 }
 
 fn unreachable(error: impl Error) -> ProviderError {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect, Response};
-use banyan_oidc::internal::authenticate_with;
 use banyan_oidc::{Account, Provider, ProviderError, Providers, Realm, Secret, TokenError};
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::{Code, Kind};
@@ -105,7 +104,8 @@ impl SignIn {
             .redeem(&callback, &secret, query)
             .await
             .map_err(failure)?;
-        let account = authenticate_with(provider, &grant.access_token)
+        let account = provider
+            .account(&grant.access_token)
             .await
             .map_err(failure)?;
         let owner = self.resolve(&account)?;
@@ -244,7 +244,7 @@ impl Tokens {
         if let Some(refresh_token) = &self.refresh_token {
             let grant = provider.renew(refresh_token).await?;
             self.refresh_token = grant.refresh_token.or(self.refresh_token.take());
-            self.account = authenticate_with(provider, &grant.access_token).await?;
+            self.account = provider.account(&grant.access_token).await?;
         }
         Ok(())
     }

@@ -43,7 +43,7 @@ pub fn check_keys(config: &NodeConfig) -> KeyReport {
         report.faults.push(format!("backup.ca_file: {cause}"));
     }
     let clock: SharedClock = Arc::new(SystemClock);
-    if let Err(error) = Providers::open_with(&config.oidc, config.data_dir(), &clock) {
+    if let Err(error) = Providers::open(&config.oidc, config.data_dir(), &clock) {
         report.faults.push(format!("oidc: {error}"));
     }
     report.warnings.extend(super::loopback_warning(config));

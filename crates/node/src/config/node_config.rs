@@ -55,7 +55,7 @@ pub struct NodeConfig {
     pub(crate) waivers: Waivers,
     pub(crate) documents: banyan_service::documents::Settings,
     pub(crate) checks: super::checks::Checks,
-    pub(crate) oidc: Vec<(banyan_oidc::Settings, banyan_oidc::TokenRules)>,
+    pub(crate) oidc: Vec<banyan_oidc::Settings>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
     pub(crate) console_idle_timeout: std::time::Duration,
 }

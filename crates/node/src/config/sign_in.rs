@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_console::Boundaries;
-use banyan_oidc::{Realm, Settings, TokenRules, parse_endpoint};
+use banyan_oidc::{Realm, Settings, parse_endpoint};
 use serde::Deserialize;
 use serde_json::json;
 use toml::Value;
@@ -64,7 +64,7 @@ impl RawConsole {
 }
 
 impl RawOidc {
-    pub(super) fn read(self, reader: &mut Reader<'_>) -> Vec<(Settings, TokenRules)> {
+    pub(super) fn read(self, reader: &mut Reader<'_>) -> Vec<Settings> {
         let sections = [
             (Realm::Officers, self.officers),
             (Realm::Citizens, self.citizens),
@@ -73,7 +73,7 @@ impl RawOidc {
             .into_iter()
             .filter_map(|(realm, raw)| raw?.read(realm, reader))
             .collect();
-        if let [(officers, _), (citizens, _)] = all.as_slice()
+        if let [officers, citizens] = all.as_slice()
             && (&officers.issuer, &officers.audience) == (&citizens.issuer, &citizens.audience)
         {
             reader.fault(
@@ -82,9 +82,9 @@ impl RawOidc {
                 "must differ from oidc.officers.audience if the issuer is the same",
             );
         }
-        for (one, rules) in &all {
-            if !rules.shared_audience
-                && all.iter().any(|(it, _)| {
+        for one in &all {
+            if !one.shared_audience
+                && all.iter().any(|it| {
                     it.issuer == one.issuer && it.client_id.as_ref() == Some(&one.audience)
                 })
             {
@@ -97,7 +97,7 @@ impl RawOidc {
 }
 
 impl RawProvider {
-    fn read(self, realm: Realm, reader: &mut Reader<'_>) -> Option<(Settings, TokenRules)> {
+    fn read(self, realm: Realm, reader: &mut Reader<'_>) -> Option<Settings> {
         let key = |name: &str| format!("oidc.{}.{name}", realm.name());
         let issuer = reader.text(&key("issuer"), self.issuer.as_ref());
         if let Some(Err(rule)) = issuer.as_deref().map(parse_endpoint) {
@@ -117,12 +117,11 @@ impl RawProvider {
             default,
             min..=max,
         );
-        let mut rules = TokenRules::default();
-        rules.require_typ = reader.flag(&key("require_typ"), self.require_typ.as_ref());
-        rules.shared_audience = reader.flag(&key("shared_audience"), self.shared_audience.as_ref());
+        let require_typ = reader.flag(&key("require_typ"), self.require_typ.as_ref());
+        let shared_audience = reader.flag(&key("shared_audience"), self.shared_audience.as_ref());
         let request_resource = self.request_resource.unwrap_or(true.into());
-        rules.request_resource = reader.flag(&key("request_resource"), Some(&request_resource));
-        rules.clients = self.clients.map_or_else(Vec::new, |value| {
+        let request_resource = reader.flag(&key("request_resource"), Some(&request_resource));
+        let clients = self.clients.map_or_else(Vec::new, |value| {
             value.clone().try_into().unwrap_or_else(|_| {
                 reader.fault(
                     &key("clients"),
@@ -134,7 +133,7 @@ impl RawProvider {
         });
         let base = reader.base;
         let mut optional = |name, value: Option<Value>| reader.text(&key(name), Some(&value?));
-        let settings = Settings {
+        Some(Settings {
             client_id: optional("client_id", self.client_id),
             client_secret_file: optional("client_secret_file", self.client_secret_file)
                 .map(|it| base.join(it)),
@@ -142,16 +141,19 @@ impl RawProvider {
             scope: optional("scope", self.scope).unwrap_or_else(|| "openid".to_owned()),
             realm,
             key_refresh,
+            require_typ,
+            shared_audience,
+            request_resource,
+            clients,
             issuer: issuer?,
             audience: audience?,
             claim: claim?,
-        };
-        Some((settings, rules))
+        })
     }
 }
 
-pub(super) fn to_json(providers: &[(Settings, TokenRules)]) -> serde_json::Value {
-    let section = |(it, rules): &(Settings, TokenRules)| {
+pub(super) fn to_json(providers: &[Settings]) -> serde_json::Value {
+    let section = |it: &Settings| {
         let values = json!({
             "issuer": it.issuer,
             "audience": it.audience,
@@ -159,10 +161,10 @@ pub(super) fn to_json(providers: &[(Settings, TokenRules)]) -> serde_json::Value
             "client_id": it.client_id,
             "client_secret_file": it.client_secret_file.as_ref().map(|path| path.to_string_lossy()),
             "scope": it.scope,
-            "require_typ": rules.require_typ,
-            "shared_audience": rules.shared_audience,
-            "request_resource": rules.request_resource,
-            "clients": rules.clients,
+            "require_typ": it.require_typ,
+            "shared_audience": it.shared_audience,
+            "request_resource": it.request_resource,
+            "clients": it.clients,
             "ca_file": it.ca_file.as_ref().map(|path| path.to_string_lossy()),
             "key_refresh": duration_text(it.key_refresh),
         });

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use banyan_oidc::internal;
 use banyan_oidc::{Account, Providers};
 use banyan_service::{Authenticated, Service};
 use banyan_wire::v1::ErrorDetail;
@@ -36,7 +35,7 @@ impl Credential {
         if let Some(tokens) = tokens.filter(|it| !it.providers.all().is_empty())
             && let Some(token) = bearer_token(headers)
         {
-            let account = Box::pin(internal::authenticate(&tokens.providers, token)).await?;
+            let account = Box::pin(tokens.providers.account(token)).await?;
             return Ok(Self::Token(account, Arc::clone(tokens)));
         }
         let peer = peer.map_or(Err(IdentityFault::Missing), |peer| peer.0.clone());

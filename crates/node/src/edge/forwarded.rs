@@ -10,7 +10,6 @@ use std::time::Duration;
 use banyan_consensus::ClockVerdict;
 use banyan_consensus::network::ForwardHandler;
 use banyan_domain::NodeId;
-use banyan_oidc::internal::{self, TokenRefusal};
 use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
 use banyan_service::pipeline::errors;
@@ -143,11 +142,12 @@ async fn authenticate(
     let clock = parts.consensus.clock_verdict();
     let caller = if let Some(token) = token {
         let providers = authorities.providers.get().ok_or(TokenError::OtherParty)?;
-        let account = internal::authenticate(providers, token)
+        let account = providers
+            .account(token)
             .await
             .map_err(|error| match (error, clock) {
                 (
-                    TokenRefusal::Released(TokenError::NotValidNow | TokenError::Lifetime),
+                    TokenError::NotValidNow | TokenError::Lifetime,
                     ClockVerdict::Doubtful | ClockVerdict::Outvoted,
                 ) => not_accepted(IdentityFault::NotValid, clock),
                 _ => error.into(),

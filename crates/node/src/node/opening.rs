@@ -25,7 +25,7 @@ impl Prerequisites {
         Ok(Self {
             images: config.images.as_ref().map(|it| it.open()).transpose()?,
             matcher: matcher.transpose()?,
-            providers: Providers::open_with(&config.oidc, config.data_dir(), clock)?,
+            providers: Providers::open(&config.oidc, config.data_dir(), clock)?,
         })
     }
 }
