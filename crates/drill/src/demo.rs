@@ -33,7 +33,7 @@ use crate::observer::Observer;
 use crate::rehearsal;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::scenario::Scenario;
-use crate::reports::demo_report::{self, Births, Drill, Extras, LocalRead, Report};
+use crate::reports::demo_report::{self, Births, Drill, LocalRead, Report};
 use banyan_import::pipeline::{self as import, ImportError};
 use banyan_pki::identities;
 
@@ -132,22 +132,8 @@ pub enum DemoError {
     Load(#[from] ClientPanicked),
     #[error("card issuance failed")]
     Cards(#[source] anyhow::Error),
-}
-
-/// A [`DemoError`], or a failure for which that closed enum has no variant.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum RunError {
-    #[error(transparent)]
-    Demo(DemoError),
     #[error("the reform of units or an event in an imported family failed")]
     Families(#[source] anyhow::Error),
-}
-
-impl<E: Into<DemoError>> From<E> for RunError {
-    fn from(error: E) -> Self {
-        Self::Demo(error.into())
-    }
 }
 
 /// Runs it all, writes the report, and stops the cluster unless it is kept.
@@ -155,24 +141,6 @@ impl<E: Into<DemoError>> From<E> for RunError {
 /// # Errors
 /// [`DemoError`] when it could not be carried through.
 pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finished, DemoError> {
-    match Box::pin(run_with_extras(options, observer)).await {
-        Ok((finished, _)) => Ok(finished),
-        Err(RunError::Demo(error)) => Err(error),
-        Err(error) => Err(DemoError::File {
-            path: options.directory.clone(),
-            source: io::Error::other(error),
-        }),
-    }
-}
-
-/// Like [`run`], and also returns the rest of the report.
-///
-/// # Errors
-/// As [`run`].
-pub async fn run_with_extras(
-    options: &Options,
-    observer: &mut dyn Observer,
-) -> Result<(Finished, Extras), RunError> {
     let start = Instant::now();
     clear(&options.directory).await?;
 
@@ -195,10 +163,10 @@ pub async fn run_with_extras(
     observer.phase("merging 63 provinces into the 34 of July 2025");
     Box::pin(families::reform(&cluster, options.seed))
         .await
-        .map_err(RunError::Families)?;
+        .map_err(DemoError::Families)?;
     observer.phase("recording deaths, divorces, births and merges in imported families");
     let events = families::live(&cluster, &mut imported.sample, options.seed, days_ago(2)?);
-    let families = Box::pin(events).await.map_err(RunError::Families)?;
+    let families = Box::pin(events).await.map_err(DemoError::Families)?;
     observer.note(&families.line());
     let born = register_births(&cluster, &places, options, observer).await?;
     let (read_back, caught_up) = read_back(&mut cluster, &places, &born, observer).await?;
@@ -287,24 +255,24 @@ pub async fn run_with_extras(
         seconds: demo_report::rounded(start.elapsed().as_secs_f64()),
         seed: options.seed,
         broken,
+        families,
+        outbox,
     };
-    let extras = Extras { families, outbox };
-    write_report(&options.report, &report.with(&extras))?;
+    write_report(&options.report, &report)?;
     if !options.keep {
         observer.phase("stopping the cluster");
         for late in cluster.stop(Duration::from_secs(20)).await?.late {
             observer.note(&format!("{late} did not stop in time and was killed"));
         }
     }
-    let finished = Finished {
+    Ok(Finished {
         report,
         someone: born.pins().next().cloned(),
         registrar: places.registrar,
         citizen,
         kept: options.keep,
         directory: options.directory.clone(),
-    };
-    Ok((finished, extras))
+    })
 }
 
 /// Issues a context for the holder of a PIN or, if the look-up fails, for the first record.

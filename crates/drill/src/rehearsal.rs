@@ -121,6 +121,8 @@ pub struct Outcome {
     pub verdict: Verdict,
     pub digest: Comparison,
     pub timeline: Timeline,
+    /// The births that `province-cut-off` queues.
+    pub outbox: Option<QueuedBirths>,
 }
 
 impl Outcome {
@@ -180,21 +182,6 @@ pub async fn run(
     options: &Options,
     observer: &mut dyn Observer,
 ) -> Result<Outcome, DrillError> {
-    Ok(Box::pin(run_with_outbox(cluster, plan, options, observer))
-        .await?
-        .0)
-}
-
-/// Like [`run`], and also returns the figures of the births that `province-cut-off` queues.
-///
-/// # Errors
-/// As [`run`].
-pub async fn run_with_outbox(
-    cluster: &mut LocalCluster,
-    plan: Plan,
-    options: &Options,
-    observer: &mut dyn Observer,
-) -> Result<(Outcome, Option<QueuedBirths>), DrillError> {
     let first_away = plan.strike.away().and_then(<[String]>::first);
     let office = match first_away.and_then(|name| cluster.topology().node(name)) {
         Some(node) if plan.scenario == Kind::ProvinceCutOff.name() => {
@@ -289,7 +276,7 @@ pub async fn run_with_outbox(
     };
     let learners = cluster.topology().learners();
     let provinces: Vec<String> = learners.map(|node| node.name().to_owned()).collect();
-    let outcome = Outcome {
+    Ok(Outcome {
         began,
         leader_lost: struck.leader_lost,
         rto,
@@ -323,8 +310,8 @@ pub async fn run_with_outbox(
         digest,
         timeline: Timeline::of(&writes, &seen, struck.away, &provinces, struck.from, until),
         plan,
-    };
-    Ok((outcome, outbox))
+        outbox,
+    })
 }
 
 fn unanswered(read: &Read) -> bool {

@@ -4,8 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_client::CallError;
-use banyan_drill::demo::{self, DemoError, Finished, RunError};
-use banyan_drill::reports::demo_report::{Extras, Report};
+use banyan_drill::demo::{self, DemoError, Finished};
 use banyan_import::pipeline::ImportError;
 use banyan_operator::cluster::{LocalCluster, default_topology};
 use clap::Args;
@@ -64,15 +63,6 @@ pub(super) struct Plan {
     births: u64,
 }
 
-/// The contents of `report.json`.
-#[derive(Serialize, JsonSchema)]
-pub(super) struct Shape<'a> {
-    #[serde(flatten)]
-    report: &'a Report,
-    #[serde(flatten)]
-    extras: &'a Extras,
-}
-
 pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failure> {
     let mut options = demo::Options::new(arguments.topology, arguments.dir);
     options.citizens = arguments.citizens;
@@ -105,19 +95,12 @@ pub(crate) async fn run(global: &Global, arguments: Demo) -> Result<Exit, Failur
         crate::new_file::require_absent(&options.report)?;
     }
     let mut narrator = Narrator::new(global.json);
-    let (finished, extras) = Box::pin(demo::run_with_extras(&options, &mut narrator))
+    let finished = Box::pin(demo::run(&options, &mut narrator))
         .await
-        .map_err(|error| match error {
-            RunError::Demo(error) => demo_failure(error),
-            error => Failure::because(Exit::Fault, &error),
-        })?;
-    let report = Shape {
-        report: &finished.report,
-        extras: &extras,
-    };
+        .map_err(demo_failure)?;
     global
         .output()
-        .answer(&report, || words(&finished, &extras));
+        .answer(&finished.report, || words(&finished));
     Ok(if finished.report.broken.is_empty() {
         Exit::Done
     } else {
@@ -141,8 +124,8 @@ pub(crate) fn demo_failure(error: DemoError) -> Failure {
     }
 }
 
-fn words(finished: &Finished, extras: &Extras) -> String {
-    let mut text = format!("\n{}", finished.report.table_with(Some(extras)));
+fn words(finished: &Finished) -> String {
+    let mut text = format!("\n{}", finished.report.table());
     for promise in &finished.report.broken {
         text.push_str(&format!("\nBROKEN: {promise}"));
     }

@@ -10,7 +10,8 @@ use crate::rehearsal::plan::Strike;
 use crate::reports::outbox::QueuedBirths;
 use crate::reports::timeline::milliseconds;
 
-/// `report.json`. Keys are stable: later versions add, none is renamed.
+// Keys are stable: later versions add, none is renamed.
+/// The contents of `report.json`.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Report {
     /// Persons that came in through the importer.
@@ -36,19 +37,12 @@ pub struct Report {
     pub seed: u64,
     /// Promises that did not hold, one line each; empty if all held.
     pub broken: Vec<String>,
-}
-
-/// The keys of `report.json` that [`Report`] cannot gain, because it is closed.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
-pub struct Extras {
     pub families: Families,
     pub outbox: QueuedBirths,
 }
 
 /// Events recorded in families that only imported forms had linked.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Families {
     pub deaths: u64,
     pub divorces: u64,
@@ -311,28 +305,8 @@ impl Drill {
 }
 
 impl Report {
-    /// All of `report.json`.
-    pub fn with<'a>(&'a self, extras: &'a Extras) -> impl Serialize {
-        #[derive(Serialize)]
-        struct Whole<'a> {
-            #[serde(flatten)]
-            report: &'a Report,
-            #[serde(flatten)]
-            extras: &'a Extras,
-        }
-        Whole {
-            report: self,
-            extras,
-        }
-    }
-
     /// The short table that ends the demonstration.
     pub fn table(&self) -> String {
-        self.table_with(None)
-    }
-
-    /// The table, with rows for families and queued births.
-    pub fn table_with(&self, extras: Option<&Extras>) -> String {
         let births = &self.births;
         let mut rows = vec![
             row(
@@ -342,6 +316,7 @@ impl Report {
                     self.imported, self.import_per_second, self.rejected
                 ),
             ),
+            row("in imported families", self.families.line()),
             row(
                 "births at the centre",
                 format!(
@@ -368,11 +343,8 @@ impl Report {
                 self.local_read_planned.line(),
             ),
             row("at maximum request rate", self.local_read.line()),
+            self.outbox.row(),
         ];
-        if let Some(extras) = extras {
-            rows.insert(1, row("in imported families", extras.families.line()));
-            rows.push(extras.outbox.row());
-        }
         rows.extend(self.drill.lines());
         rows.extend(self.cards.map(|cards| row("ID cards issued", cards.line())));
         let equal = if self.state_digest_equal {
@@ -493,12 +465,14 @@ mod tests {
             seconds: 30.0,
             seed: 1,
             broken: Vec::new(),
+            families: Families::default(),
+            outbox: QueuedBirths::default(),
         }
     }
 
     #[test]
     fn report_has_the_keys_that_others_rely_on() {
-        let json = serde_json::to_value(report().with(&Extras::default())).unwrap();
+        let json = serde_json::to_value(report()).unwrap();
         for path in [
             "/imported",
             "/rejected",

@@ -20,7 +20,7 @@ use crate::rehearsal::Outcome;
 use crate::rehearsal::plan::Plan;
 use crate::reports::demo_report::Drill;
 use crate::reports::evidence::{self, EvidenceError};
-use crate::reports::outbox::{QueuedBirths, WithOutbox};
+use crate::reports::outbox::QueuedBirths;
 use crate::reports::picture;
 use crate::reports::timeline::Timeline;
 
@@ -46,6 +46,11 @@ pub struct DrillReport {
     /// BLAKE3 of the page that was signed with this report, in hexadecimal: two signed files could be of two drills.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub page_blake3: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outbox: Option<QueuedBirths>,
+    /// The learners that were offline, and took no part. [`Self::file`] fills it in.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub absent: Vec<String>,
 }
 
 /// Why a report could not be filed or read.
@@ -97,6 +102,8 @@ impl DrillReport {
             broken,
             timeline: outcome.timeline.clone(),
             page_blake3: None,
+            outbox: outcome.outbox.clone(),
+            absent: Vec::new(),
         }
     }
 
@@ -105,15 +112,6 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError`].
     pub fn file(&self, cluster: &LocalCluster) -> Result<PathBuf, ReportError> {
-        self.file_with(cluster, None)
-    }
-
-    /// Like [`Self::file`], with the figures of queued births.
-    pub fn file_with(
-        &self,
-        cluster: &LocalCluster,
-        outbox: Option<&QueuedBirths>,
-    ) -> Result<PathBuf, ReportError> {
         let layout = cluster.layout();
         let moment = time::OffsetDateTime::parse(&self.began, &Rfc3339).ok();
         let format = format_description!("[year][month][day]T[hour][minute][second]Z");
@@ -124,10 +122,10 @@ impl DrillReport {
             path: folder.clone(),
             source,
         };
-        let mut filed = WithOutbox::new(self.clone(), outbox.cloned());
+        let mut filed = self.clone();
         filed.absent = cluster.absent().to_vec();
-        let page = self.page_with(filed.rows().collect())?;
-        filed.report.page_blake3 = Some(hash(&page));
+        let page = filed.page()?;
+        filed.page_blake3 = Some(hash(&page));
         let json = serde_json::to_string_pretty(&filed).map_err(|error| used(error.into()))?;
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(JSON), json + "\n"))
@@ -170,11 +168,6 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError`].
     pub fn read(folder: &Path) -> Result<DrillReport, ReportError> {
-        Ok(Self::read_with_outbox(folder)?.report)
-    }
-
-    /// Like [`Self::read`], with the figures of queued births.
-    pub fn read_with_outbox(folder: &Path) -> Result<WithOutbox<DrillReport>, ReportError> {
         let path = folder.join(JSON);
         let text = match fs::read_to_string(&path) {
             Ok(text) => text,
@@ -203,10 +196,6 @@ impl DrillReport {
     /// # Errors
     /// [`ReportError::Picture`].
     pub fn page(&self) -> Result<String, ReportError> {
-        self.page_with(Vec::new())
-    }
-
-    fn page_with(&self, further: Vec<(String, String)>) -> Result<String, ReportError> {
         let picture = picture::draw(&self.timeline).map_err(|error| ReportError::Picture {
             reason: error.to_string(),
         })?;
@@ -234,7 +223,7 @@ impl DrillReport {
                     (self.broken_promises())
                     (self.tiles())
                     figure { (PreEscaped(picture)) }
-                    (self.table(further))
+                    (self.table())
                 }
             }
         }
@@ -295,9 +284,18 @@ impl DrillReport {
         }
     }
 
-    fn table(&self, further: Vec<(String, String)>) -> Markup {
+    /// Labels and values for a table of the results.
+    pub fn rows(&self) -> Vec<(String, String)> {
         let mut rows = self.drill.lines();
-        rows.extend(further);
+        rows.extend(self.outbox.as_ref().map(QueuedBirths::row));
+        if !self.absent.is_empty() {
+            rows.push(("absent, and not checked".to_owned(), self.absent.join(", ")));
+        }
+        rows
+    }
+
+    fn table(&self) -> Markup {
+        let rows = self.rows();
         html! {
             table {
                 @for (label, value) in rows { tr { th { (label) } td { (value) } } }

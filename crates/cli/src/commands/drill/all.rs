@@ -109,14 +109,13 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             _ => arguments.away.down,
         };
         let load = &arguments.load;
-        let (report, outbox) =
-            run::carry_out(&mut cluster, plan, Some(down), load, global.json).await?;
+        let report = run::carry_out(&mut cluster, plan, Some(down), load, global.json).await?;
         let alert_fired = match &alerts {
             Some(alerts) => Some(all_fired(alerts, kind, began).await?),
             None => None,
         };
         let folder = report
-            .file_with(&cluster, outbox.as_ref())
+            .file(&cluster)
             .map_err(|error| filed::failure(&error))?;
         let verified = DrillReport::verify(&folder, &cluster.layout().operator_authority());
         lines.push(Line::of(&report, alert_fired, verified.is_ok()));

@@ -149,21 +149,20 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
 
 /// Tells what a drill found and where that is filed.
 pub(super) fn tell(global: &Global, folder: &Path) -> Result<Exit, Failure> {
-    let filed = DrillReport::read_with_outbox(folder).map_err(|error| failure(&error))?;
-    let report = &filed.report;
+    let report = DrillReport::read(folder).map_err(|error| failure(&error))?;
     let shape = Shape {
         passed: report.passed,
         goal_held: report.goal_held,
         drill: &report.drill,
-        outbox: filed.outbox.as_ref(),
-        absent: &filed.absent,
+        outbox: report.outbox.as_ref(),
+        absent: &report.absent,
         state_digest_equal: report.state_digest_equal,
         broken: &report.broken,
         report: DrillReport::page_in(folder).display().to_string(),
     };
     global
         .output()
-        .answer(&shape, || words(&shape, filed.rows()));
+        .answer(&shape, || words(&shape, report.rows()));
     Ok(if shape.passed {
         Exit::Done
     } else {
@@ -185,9 +184,9 @@ pub(super) fn failure(error: &ReportError) -> Failure {
     Failure::because(exit, error)
 }
 
-fn words(shape: &Shape<'_>, further: impl Iterator<Item = (String, String)>) -> String {
+fn words(shape: &Shape<'_>, figures: Vec<(String, String)>) -> String {
     let mut rows = bare_table();
-    for (label, value) in shape.drill.lines().into_iter().chain(further) {
+    for (label, value) in figures {
         rows.add_row([label, value]);
     }
     rows.add_row([

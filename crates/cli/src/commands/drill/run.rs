@@ -8,7 +8,6 @@ use banyan_drill::error::DrillError;
 use banyan_drill::rehearsal;
 use banyan_drill::rehearsal::plan::{Plan, PlanError, Strike};
 use banyan_drill::reports::drill_report::DrillReport;
-use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_operator::cluster::LocalCluster;
 use banyan_wire::internal::forecast::{effect, loss_json};
 use banyan_wire::v1::{Certainty, ClusterService, Loss, Stop};
@@ -81,10 +80,10 @@ pub(super) async fn rehearse(
     }
     let custody = custody(&cluster)?;
     let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
-    let (report, outbox) = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
+    let report = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
     drop(custody);
     let folder = report
-        .file_with(&cluster, outbox.as_ref())
+        .file(&cluster)
         .map_err(|error| filed::failure(&error))?;
     filed::tell(global, &folder)
 }
@@ -168,7 +167,7 @@ pub(super) async fn carry_out(
     down: Option<u64>,
     load: &Load,
     quiet: bool,
-) -> Result<(DrillReport, Option<QueuedBirths>), Failure> {
+) -> Result<DrillReport, Failure> {
     let day = days_ago(1).map_err(|error| Failure::because(Exit::Fault, &error))?;
     let mut options = rehearsal::Options::new(load.seed, day);
     options.clients = usize::from(load.clients);
@@ -178,17 +177,10 @@ pub(super) async fn carry_out(
         .map_err(|error| cluster_failure(&error))?;
     let guard = Guard::start(&cluster.layout().directory)?;
     let mut narrator = Narrator::new(quiet);
-    let drill = Box::pin(rehearsal::run_with_outbox(
-        cluster,
-        plan,
-        &options,
-        &mut narrator,
-    ));
+    let drill = Box::pin(rehearsal::run(cluster, plan, &options, &mut narrator));
     let ended = until_interrupted(drill).await;
     whole_again(cluster, guard, ended.is_err()).await?;
-    let (outcome, outbox) = ended?;
-    let report = DrillReport::of(cluster.topology().cluster(), &outcome);
-    Ok((report, outbox))
+    Ok(DrillReport::of(cluster.topology().cluster(), &ended?))
 }
 
 /// Lets the guard go once all nodes are there; brings them back before, after a drill that failed.
