@@ -26,7 +26,7 @@ mod workload;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use banyan_domain::cards::{CardSettings, CardStep, CardView as _};
+use banyan_domain::cards::{CardSettings, CardStep, CardView as _, LeaseSigner};
 use banyan_domain::internal::{Feature, SignerId};
 use banyan_domain::{Command, Envelope, FeatureLevel, Timestamp, View as _};
 use banyan_storage::{EntryKind, StateView, open, schema};
@@ -305,8 +305,13 @@ impl Log {
         {
             match command.step {
                 CardStep::Capture(_) => command.card = Some(file.id),
-                CardStep::Lease(seconds) if self.level() >= Feature::CardSigners.level() => {
-                    command.step = CardStep::LeaseFor(seconds, SignerId(1), None);
+                CardStep::Lease { ref mut signer, .. }
+                    if self.level() >= Feature::CardSigners.level() =>
+                {
+                    signer.get_or_insert(LeaseSigner {
+                        id: SignerId(1),
+                        specimen: None,
+                    });
                 }
                 CardStep::Produce(_) | CardStep::Spoil | CardStep::Deliver => {
                     command.serial = file.serial();

@@ -74,7 +74,7 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         }));
     }
     let mut card = before.clone();
-    if matches!(command.step, CardStep::Lease(_) | CardStep::LeaseFor(..)) {
+    if matches!(command.step, CardStep::Lease { .. }) {
         let reserved = work.view.card_number(&CardKey::ReservedPrints(card.id))?;
         card.prints = card.prints.max(reserved as u32);
     }
@@ -84,7 +84,9 @@ pub(super) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
         Err(rule) => return refuse(rule, Some(&before)),
     };
     let if_revoked = match command.step {
-        CardStep::LeaseFor(..) => Some(CardRule::SignerRevoked),
+        CardStep::Lease {
+            signer: Some(_), ..
+        } => Some(CardRule::SignerRevoked),
         CardStep::Produce(_) | CardStep::Deliver => Some(CardRule::SignatureRevoked),
         _ => None,
     };
@@ -339,17 +341,15 @@ fn advance<V: View>(
             });
             Approved
         }
-        (CardStep::Lease(seconds) | CardStep::LeaseFor(seconds, ..), Approved | Printing) => {
+        (CardStep::Lease { seconds, signer }, Approved | Printing) => {
             require(
                 card.lease_until.is_none_or(|until| until <= work.time),
                 CardRule::Leased,
             )?;
             require(card.prints < Serial::PRINTS_MAX, CardRule::PrintsExhausted)?;
             card.prints += 1;
-            (card.signer, card.specimen) = match command.step {
-                CardStep::LeaseFor(_, signer, specimen) => (Some(signer), specimen == Some(true)),
-                _ => (None, false),
-            };
+            card.signer = signer.map(|signer| signer.id);
+            card.specimen = signer.is_some_and(|signer| signer.specimen == Some(true));
             card.has_dated_places = work.has(Feature::DatedCardPlaces);
             card.lease_until = Some(Timestamp(
                 work.time.0.saturating_add(i64::from(*seconds) * 1_000),

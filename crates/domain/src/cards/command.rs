@@ -53,8 +53,13 @@ pub enum CardStep {
     Approve,
     /// Rejects the application.
     Reject,
-    /// Leases the file for production under a new serial, for this many seconds.
-    Lease(u32),
+    /// Leases the file for production under a new serial.
+    Lease {
+        /// How long the lease lasts.
+        seconds: u32,
+        /// Older workers name none.
+        signer: Option<LeaseSigner>,
+    },
     /// Records the package of a leased serial.
     Produce(Hash),
     /// Abandons a serial and queues the file for production again.
@@ -81,10 +86,15 @@ pub enum CardStep {
     Import(Box<ExistingCard>),
     /// Removes the mistakenly imported card with this issue date.
     RemoveImport(CalendarDate),
-    /// Like [`Self::Lease`], and records who signs the new serial and, if the worker says so,
-    /// whether that signer is a specimen.
-    #[doc(hidden)]
-    LeaseFor(u32, SignerId, Option<bool>),
+}
+
+/// The signer that a worker names in a lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LeaseSigner {
+    /// Who signs the new serial.
+    pub id: SignerId,
+    /// Whether that signer is a specimen, if the worker says so.
+    pub specimen: Option<bool>,
 }
 
 impl CardStep {
@@ -99,7 +109,7 @@ impl CardStep {
             Self::Withdraw => CommandName::WithdrawCard,
             Self::Approve => CommandName::ApproveCard,
             Self::Reject => CommandName::RejectCard,
-            Self::Lease(_) | Self::LeaseFor(..) => CommandName::LeaseCard,
+            Self::Lease { .. } => CommandName::LeaseCard,
             Self::Produce(_) => CommandName::ProduceCard,
             Self::Spoil => CommandName::SpoilCard,
             Self::Deliver => CommandName::DeliverCard,
@@ -121,8 +131,15 @@ impl CardStep {
     pub(crate) fn feature_level(&self) -> FeatureLevel {
         let level = self.name().metadata().level;
         let is_newer = match self {
-            Self::LeaseFor(_, _, Some(_)) => return Feature::SpecimenCards.level(),
-            Self::LeaseFor(..) => return Feature::CardSigners.level(),
+            Self::Lease {
+                signer: Some(signer),
+                ..
+            } => {
+                return match signer.specimen {
+                    Some(_) => Feature::SpecimenCards.level(),
+                    None => Feature::CardSigners.level(),
+                };
+            }
             Self::RecordLateHits(_) => return Feature::LateHits.level(),
             Self::Capture(capture) => !capture.has_portrait(),
             Self::RecordScreening(result) | Self::RecordHolderCheck(result) => result

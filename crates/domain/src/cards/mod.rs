@@ -21,7 +21,7 @@ pub use card::{
 pub use checks::{BiometricFinding, Checks, FindingKind, MatchResult, ReviewDecision};
 pub use command::{
     CHIP_BYTES, CHIP_BYTES_DEFAULT, CardCommand, CardRule, CardSettings, CardStep,
-    LEASE_SECONDS_MAX,
+    LEASE_SECONDS_MAX, LeaseSigner,
 };
 pub use enrolment::{
     Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId,

@@ -29,6 +29,14 @@ fn capture(round: u32) -> Capture {
     }
 }
 
+/// The lease of a worker that names no signer.
+fn unsigned_lease(seconds: u32) -> CardStep {
+    CardStep::Lease {
+        seconds,
+        signer: None,
+    }
+}
+
 /// From the application to the delivery.
 fn life_cycle(ground: CardGround) -> [CardStep; 7] {
     use CardStep::*;
@@ -37,7 +45,7 @@ fn life_cycle(ground: CardGround) -> [CardStep; 7] {
         Capture(capture(1)),
         Check,
         Approve,
-        Lease(60),
+        unsigned_lease(60),
         Produce([1; 32]),
         Deliver,
     ]
@@ -434,9 +442,9 @@ fn a_worker_that_lost_its_lease_cannot_record_its_card() {
     let mut registry = Registry::new();
     registry.steps(&life_cycle(CardGround::FirstIssue)[..5]);
     registry.now.0 += 59_999;
-    assert_eq!(registry.step(CardStep::Lease(60)), Err(CardRule::Leased));
+    assert_eq!(registry.step(unsigned_lease(60)), Err(CardRule::Leased));
     registry.now.0 += 1;
-    registry.steps(&[CardStep::Lease(60)]);
+    registry.steps(&[unsigned_lease(60)]);
     for step in [CardStep::Produce([2; 32]), CardStep::Deliver] {
         assert_eq!(
             registry
@@ -462,10 +470,10 @@ fn serials_never_run_into_the_next_file() {
     let mut registry = Registry::new();
     registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
     for _ in 0..99 {
-        registry.steps(&[CardStep::Lease(1), CardStep::Spoil]);
+        registry.steps(&[unsigned_lease(1), CardStep::Spoil]);
     }
     assert_eq!(
-        registry.step(CardStep::Lease(1)),
+        registry.step(unsigned_lease(1)),
         Err(CardRule::PrintsExhausted)
     );
 }
@@ -675,9 +683,9 @@ proptest! {
                     signers::revoke(&mut registry, id).unwrap();
                     revoked.insert(id);
                 }
-                let step = signer.filter(|_| step == Lease(60)).map_or(step, signers::lease);
+                let step = signer.filter(|_| step == unsigned_lease(60)).map_or(step, signers::lease);
                 match registry.step(step.clone()).map(|()| step) {
-                    Ok(Lease(_) | LeaseFor(..)) => signed_by = signer,
+                    Ok(Lease { .. }) => signed_by = signer,
                     Ok(Deliver) => prop_assert!(
                         signed_by.is_none_or(|id| !revoked.contains(&id)),
                         "a revoked signer's card was delivered"

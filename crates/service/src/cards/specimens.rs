@@ -43,10 +43,10 @@ pub(crate) async fn require_real(
     };
     let may_be_specimen = service.read_local(|view| {
         let is_suspect = match &command.step {
-            CardStep::LeaseFor(_, _, Some(is_specimen)) => *is_specimen,
-            CardStep::Lease(_) | CardStep::LeaseFor(..) => {
-                Feature::SpecimenCards.is_on(view.features()?)
-            }
+            CardStep::Lease { signer, .. } => match signer.and_then(|signer| signer.specimen) {
+                Some(is_specimen) => is_specimen,
+                None => Feature::SpecimenCards.is_on(view.features()?),
+            },
             CardStep::Deliver => match command.serial {
                 Some(serial) => view.card(serial.card())?.is_some_and(|it| it.specimen),
                 None => false,
@@ -60,7 +60,7 @@ pub(crate) async fn require_real(
     }
     let refusal = |text: &str| ErrorDetail::new(Code::CardRefused, text.to_owned());
     Err(match command.step {
-        CardStep::Lease(_) | CardStep::LeaseFor(_, _, None) => {
+        CardStep::Lease { signer, .. } if signer.is_none_or(|signer| signer.specimen.is_none()) => {
             refusal("the lease does not say whether its signer is a specimen; upgrade the worker")
                 .because("card.signer_unstated", &[])
         }

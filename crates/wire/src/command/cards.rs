@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use banyan_domain::cards::{
     CHIP_BYTES, CardCommand, CardGround, CardId, CardSettings, CardState, CardStep,
-    EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, MatchResult, MatchingMode, ReviewDecision,
-    Serial, StatedExpiry,
+    EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, LeaseSigner, MatchResult, MatchingMode,
+    ReviewDecision, Serial, StatedExpiry,
 };
 use banyan_domain::internal::{SignerId, reasons};
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
@@ -47,12 +47,15 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
         Step::Capture => gather
             .required("capture", command.capture.as_ref(), read_capture)
             .map(CardStep::Capture),
-        Step::Lease => Some(
-            match gather.optional("signer", &command.signer, SignerId::parse) {
-                Some(signer) => CardStep::LeaseFor(command.lease_seconds, signer, command.specimen),
-                None => CardStep::Lease(command.lease_seconds),
-            },
-        ),
+        Step::Lease => Some(CardStep::Lease {
+            seconds: command.lease_seconds,
+            signer: gather
+                .optional("signer", &command.signer, SignerId::parse)
+                .map(|id| LeaseSigner {
+                    id,
+                    specimen: command.specimen,
+                }),
+        }),
         Step::Produce => gather
             .value("digest", read_hash(&command.digest))
             .map(CardStep::Produce),
@@ -260,14 +263,12 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
             message.capture = Some(capture_to_wire(capture));
             Step::Capture
         }
-        CardStep::Lease(seconds) => {
+        CardStep::Lease { seconds, signer } => {
             message.lease_seconds = *seconds;
-            Step::Lease
-        }
-        CardStep::LeaseFor(seconds, signer, specimen) => {
-            message.specimen = *specimen;
-            message.lease_seconds = *seconds;
-            message.signer = signer.to_string();
+            if let Some(signer) = signer {
+                message.signer = signer.id.to_string();
+                message.specimen = signer.specimen;
+            }
             Step::Lease
         }
         CardStep::Produce(digest) => {

@@ -27,7 +27,7 @@ pub(super) fn gate<V: View>(
 ) -> Result<Option<CardRule>, ViewFault> {
     match step {
         CardStep::Approve | CardStep::Deliver => {}
-        CardStep::Lease(_) | CardStep::LeaseFor(..) | CardStep::Produce(_)
+        CardStep::Lease { .. } | CardStep::Produce(_)
             if work.has(Feature::FindingsFollowPerson) => {}
         CardStep::Capture(_) | CardStep::RecordHolderCheck(_)
             if card.checks.findings.len() >= FINDINGS_MAX =>

@@ -13,7 +13,17 @@ pub(super) fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejec
 }
 
 pub(super) fn lease(id: u64) -> CardStep {
-    CardStep::LeaseFor(60, SignerId(id), None)
+    stated_lease(id, None)
+}
+
+fn stated_lease(id: u64, specimen: Option<bool>) -> CardStep {
+    CardStep::Lease {
+        seconds: 60,
+        signer: Some(LeaseSigner {
+            id: SignerId(id),
+            specimen,
+        }),
+    }
 }
 
 #[test]
@@ -41,7 +51,7 @@ fn a_revoked_signers_card_is_neither_produced_nor_delivered() {
 
 #[test]
 fn a_serial_is_marked_as_a_specimen_from_level_5() {
-    let specimen = || CardStep::LeaseFor(60, SignerId(1), Some(true));
+    let specimen = || stated_lease(1, Some(true));
     let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
     registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
     registry.step_as(centre(), None, specimen()).unwrap_err();

@@ -30,7 +30,10 @@ impl Registry {
             CardStep::Withdraw,
             CardStep::Approve,
             CardStep::Reject,
-            CardStep::Lease(60),
+            CardStep::Lease {
+                seconds: 60,
+                signer: None,
+            },
             CardStep::Produce([1; 32]),
             CardStep::Spoil,
             CardStep::Deliver,

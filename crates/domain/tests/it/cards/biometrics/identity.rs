@@ -1,7 +1,7 @@
 //! A confirmed duplicate or mismatch belongs to the person, and stops all of their files.
 
 use CardRule::{FindingUnresolved, NothingToResolve, ReviewOpen};
-use CardStep::{Lease, Produce};
+use CardStep::Produce;
 use FindingKind::Mismatch;
 use ReviewDecision::Resolved;
 
@@ -114,7 +114,7 @@ fn a_confirmed_duplicate_stops_a_later_file_until_the_centre_resolves_it() {
 fn a_duplicate_confirmed_at_level_four_stops_production_and_delivery_after_the_upgrade() {
     let steps = [
         Approve,
-        Lease(60),
+        unsigned_lease(60),
         Produce([1; 32]),
         RecordHolderCheck(found(1, &[])),
         Deliver,
@@ -147,7 +147,7 @@ fn a_merge_explains_a_duplicate_until_the_records_are_parted() {
     registry
         .duplicate(DuplicateStep::Part, registry.pin, closed)
         .unwrap();
-    assert_eq!(registry.step(Lease(60)), Err(FindingUnresolved));
+    assert_eq!(registry.step(unsigned_lease(60)), Err(FindingUnresolved));
     assert!(registry.card(1).awaits_screening() && registry.card(3).awaits_screening());
 }
 
@@ -257,7 +257,7 @@ fn a_late_hit_sends_a_file_in_any_state_to_review_once() {
         );
         registry.late_hit(2, hit.clone()).unwrap();
         if confirmed == CardState::Rejected {
-            assert_eq!(registry.step(Lease(60)), Err(ReviewOpen));
+            assert_eq!(registry.step(unsigned_lease(60)), Err(ReviewOpen));
         }
         assert_eq!(registry.review(centre(), 2, Confirmed), Ok(confirmed));
         registry.late_hit(2, hit).unwrap();
@@ -346,7 +346,7 @@ proptest! {
                     let latest = registry.view.latest_card(record).unwrap().unwrap();
                     let step = match latest.state {
                         CardState::Checked => Approve,
-                        CardState::Approved => Lease(60),
+                        CardState::Approved => unsigned_lease(60),
                         CardState::Printing => Produce([1; 32]),
                         CardState::Produced => Deliver,
                         CardState::Captured => {
