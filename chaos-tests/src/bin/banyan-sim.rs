@@ -175,36 +175,15 @@ mod bugs {
         proof::{self, BugReport},
         sweep::{Sweep, sweep},
     };
-    use banyan_seeded_bugs::{AddedBug, SeededBug, plant};
-    use strum::{EnumMessage, VariantArray as _};
+    use banyan_seeded_bugs::{SeededBug, plant};
+    use strum::{EnumMessage as _, VariantArray as _};
 
     use super::{Seeds, say};
 
-    struct Bug {
-        name: &'static str,
-        what: &'static str,
-        plant: Box<dyn Fn()>,
-    }
-
-    impl Bug {
-        fn new(bug: impl EnumMessage + Into<&'static str>, plant: impl Fn() + 'static) -> Self {
-            Self {
-                what: bug.get_documentation().unwrap_or_default(),
-                name: bug.into(),
-                plant: Box::new(plant),
-            }
-        }
-    }
-
     pub(super) fn hunt(seeds: &Seeds, out: Option<PathBuf>, only: Option<&str>) -> Result<bool> {
-        let mut wanted: Vec<Bug> = SeededBug::VARIANTS
-            .iter()
-            .filter(|bug| **bug != SeededBug::LeaderRestore)
-            .map(|&bug| Bug::new(bug, move || plant(Some(bug))))
-            .collect();
-        let added = AddedBug::VARIANTS.iter();
-        wanted.extend(added.map(|&bug| Bug::new(bug, move || bug.plant())));
-        wanted.retain(|bug| only.is_none_or(|only| bug.name == only));
+        let name = |bug: SeededBug| -> &'static str { bug.into() };
+        let mut wanted = SeededBug::VARIANTS.to_vec();
+        wanted.retain(|bug| only.is_none_or(|only| name(*bug) == only));
         ensure!(!wanted.is_empty(), "no seeded bug has the name {only:?}");
         let plan = Sweep {
             stop_at_first: true,
@@ -223,13 +202,13 @@ mod bugs {
         }
         let mut table = Vec::new();
         for bug in wanted {
-            (bug.plant)();
+            plant(Some(bug));
             let totals = sweep(&plan, &|_| {});
             let first = totals.broken.first();
             let by = first.and_then(|report| report.seen.violations.first());
             let report = BugReport {
-                name: bug.name.to_owned(),
-                what: bug.what.to_owned(),
+                name: name(bug).to_owned(),
+                what: bug.get_documentation().unwrap_or_default().to_owned(),
                 caught: first.is_some(),
                 seeds: first.map_or(totals.seeds, |report| report.seed - plan.from + 1),
                 by: by.map_or_else(String::new, |by| by.invariant.name().to_owned()),

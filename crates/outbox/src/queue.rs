@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use banyan_domain::outbox::Tracking;
 use banyan_domain::{AreaCode, Envelope, PersonId, Reason, Timestamp};
-use banyan_seeded_bugs::AddedBug;
+use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::v1::{OutboxReason, OutboxState};
 
 use crate::index::Index;
@@ -42,7 +42,7 @@ impl<S: Store> Outbox<S> {
         let mut page = outbox.page(0)?;
         while let Some(last) = page.last() {
             for item in &page {
-                if !(AddedBug::SentItemForgotten.planted() && item.stored.maybe_sent) {
+                if !(planted(SeededBug::SentItemForgotten) && item.stored.maybe_sent) {
                     outbox.index.put(item);
                 }
             }

@@ -19,8 +19,6 @@ pub enum SeededBug {
     AnswerBeforeSync,
     /// A vote is given out before it is durable.
     VoteNotSynced,
-    /// Has no effect: openraft no longer lets a restarted leader resume its old term.
-    LeaderRestore,
     /// The commit position is saved as the end of the log.
     CommittedTooFar,
     /// A truncation of the log is reported done and not carried out on the disk.
@@ -131,46 +129,12 @@ pub enum SeededBug {
     MigrationSkipsRecord,
     /// Delivering a new card leaves the previous one valid.
     OldCardStaysValid,
-}
-
-/// Further bugs. Add new ones here, because callers may match [`SeededBug`] exhaustively.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(
-    feature = "seeded-bugs",
-    derive(strum::IntoStaticStr, strum::VariantArray, strum::EnumMessage),
-    strum(serialize_all = "kebab-case")
-)]
-#[non_exhaustive]
-pub enum AddedBug {
     /// A change of one voter skips the joint membership, and so looks like a forced recovery.
     JointStepSkipped,
     /// A node accepts a leader whose log contradicts its committed entries.
     DivergenceIgnored,
     /// After a restart, an outbox treats the items that were in flight as delivered.
     SentItemForgotten,
-}
-
-impl AddedBug {
-    /// The number of the first bug; [`SeededBug`] has the lower ones.
-    #[cfg(feature = "seeded-bugs")]
-    const FIRST: usize = <SeededBug as strum::VariantArray>::VARIANTS.len();
-
-    /// Enables this bug in place of any other, as [`plant`] does.
-    #[cfg(feature = "seeded-bugs")]
-    pub fn plant(self) {
-        PLANTED.store(Self::FIRST + self as usize, Ordering::SeqCst);
-    }
-
-    /// Whether this bug is enabled.
-    #[inline]
-    #[must_use]
-    pub fn planted(self) -> bool {
-        #[cfg(feature = "seeded-bugs")]
-        if PLANTED.load(Ordering::Relaxed) == Self::FIRST + self as usize {
-            return true;
-        }
-        false
-    }
 }
 
 #[cfg(feature = "seeded-bugs")]

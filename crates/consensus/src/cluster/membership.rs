@@ -14,7 +14,7 @@ use std::{
 };
 
 use banyan_domain::NodeId;
-use banyan_seeded_bugs::{AddedBug, SeededBug, planted};
+use banyan_seeded_bugs::{SeededBug, planted};
 use futures::channel::oneshot;
 use openraft::{
     ChangeMembers, Raft,
@@ -356,7 +356,7 @@ where
     let ChangeMembers::ReplaceAllVoters(wanted) = change else {
         return Ok(None);
     };
-    if AddedBug::JointStepSkipped.planted() {
+    if planted(SeededBug::JointStepSkipped) {
         return Ok(None);
     }
     let current = raft.metrics().borrow_watched().membership_config.clone();

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::{NodeId, Position};
-use banyan_seeded_bugs::AddedBug;
+use banyan_seeded_bugs::{SeededBug, planted};
 use openraft::{
     Raft, async_runtime::watch::WatchReceiver as _, raft::AppendEntriesRequest,
     storage::RaftStateMachine,
@@ -92,7 +92,7 @@ impl Rollbacks {
     }
 
     pub(crate) fn set_own(&self, loss: Loss) {
-        if loss == Loss::Diverged && AddedBug::DivergenceIgnored.planted() {
+        if loss == Loss::Diverged && planted(SeededBug::DivergenceIgnored) {
             return;
         }
         self.own.send_modify(|own| *own = own.or(Some(loss)));
