@@ -110,12 +110,6 @@ pub struct Service {
     pub(crate) check_period: Duration,
 }
 
-impl From<Arc<ServiceParts>> for Service {
-    fn from(parts: Arc<ServiceParts>) -> Self {
-        Self::new(parts, None)
-    }
-}
-
 impl Deref for Service {
     type Target = ServiceParts;
 

@@ -33,7 +33,7 @@ pub(crate) const STORE: &str = "outbox";
 pub(crate) const WATERMARK: &str = "outbox.watermark";
 /// The key that holds the number of writes. Items start at 1.
 const WRITES: u64 = 0;
-/// `Kind` cannot grow, so the prefix of the keys tells these values from the journal's.
+/// Stored checksums hold this kind. The prefix of the keys tells these values from the journal's.
 const KIND: Kind = Kind::JournalRecord;
 
 /// Whether an item is waiting, needs review, or has a withdrawal to deliver.

@@ -14,7 +14,7 @@ use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
 use banyan_service::pipeline::errors;
 use banyan_service::pipeline::trust::speaks_for;
-use banyan_service::{Authenticated, Service, ServiceParts};
+use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{
     CardTask, CardTaskResult, ExchangeReply, ExchangeRequest, ShipReply, ShipRequest, VouchReply,
@@ -32,9 +32,9 @@ use super::authority::{Authorities, IdentityFault};
 use super::gate::{identity_detail, unknown_method};
 
 /// The leader's side: serves what other nodes forward.
-pub struct Forwarded<S = Arc<ServiceParts>> {
+pub struct Forwarded {
     /// The services.
-    pub parts: S,
+    pub service: Service,
     /// The gate that direct callers pass, too.
     pub gate: Arc<Gate>,
     /// Who may be behind a certificate.
@@ -43,14 +43,14 @@ pub struct Forwarded<S = Arc<ServiceParts>> {
     pub runtime: Handle,
 }
 
-impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwarded<S> {
+impl ForwardHandler for Forwarded {
     fn serve(
         &self,
         from: NodeId,
         certificate: Bytes,
         call: Call,
     ) -> BoxFuture<'static, CallAnswer> {
-        let (service, gate): (Service, _) = (self.parts.clone().into(), Arc::clone(&self.gate));
+        let (service, gate) = (self.service.clone(), Arc::clone(&self.gate));
         let authorities = Arc::clone(&self.authorities);
         let serving = self.runtime.spawn(
             async move {
@@ -82,7 +82,7 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
         from: NodeId,
         request: VouchRequest,
     ) -> BoxFuture<'static, Result<VouchReply, String>> {
-        let service: Service = self.parts.clone().into();
+        let service = self.service.clone();
         let share = self.gate.forwarded.take(&from, service.clock.monotonic());
         let deciding = self.runtime.spawn(async move {
             let _share = share.map_err(|_| "concurrency limit for the forwarding node reached")?;
@@ -94,15 +94,14 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
     }
 
     fn run_task(&self, task: CardTask) -> BoxFuture<'static, Result<CardTaskResult, String>> {
-        let running = Service::from(self.parts.clone()).run_for_leader(task);
+        let running = self.service.clone().run_for_leader(task);
         AbortOnDropHandle::new(self.runtime.spawn(running))
             .map(|result| result.unwrap_or_else(|_| Err("internal error".to_owned())))
             .boxed()
     }
 
     fn exchange(&self, from: NodeId, request: ExchangeRequest) -> Option<ExchangeReply> {
-        let service = Service::from(self.parts.clone());
-        Some(service.answer_probe(from, request))
+        Some(self.service.answer_probe(from, request))
     }
 
     fn ship(
@@ -110,7 +109,7 @@ impl<S: Clone + Into<Service> + Send + Sync + 'static> ForwardHandler for Forwar
         from: NodeId,
         request: ShipRequest,
     ) -> BoxFuture<'static, Result<ShipReply, String>> {
-        let service: Service = self.parts.clone().into();
+        let service = self.service.clone();
         let receiving = self
             .runtime
             .spawn(async move { service.receive_access(from, request).await });

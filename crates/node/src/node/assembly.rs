@@ -202,7 +202,7 @@ impl Node {
         let _ = started.service.set(service.clone());
         let gate = started.gate(&parts, &service);
         let forwarded = Arc::new(Forwarded {
-            parts: service.clone(),
+            service: service.clone(),
             gate: Arc::clone(&gate),
             authorities: Arc::clone(&started.certificates.authorities),
             runtime: started.edge.handle().clone(),
@@ -324,7 +324,7 @@ impl Node {
     fn serve_peers(
         &self,
         listener: std::net::TcpListener,
-        forwarded: Arc<Forwarded<Service>>,
+        forwarded: Arc<Forwarded>,
     ) -> Result<(), StartError> {
         let _in_runtime = self.raft.enter();
         let listener = asynchronous("peer", listener)?;

@@ -16,7 +16,6 @@ use banyan_wire::v1::{
     Task,
 };
 use bytes::Bytes;
-use tokio_util::sync::CancellationToken;
 
 use super::cursors::{Bounds, Scans};
 use super::scope::{Scope, Stand};
@@ -65,13 +64,6 @@ impl ServiceParts {
                 None,
                 self.clock.monotonic(),
             );
-        }
-    }
-
-    /// Drops expired scans until `stop`, for callers that do not run the `scan-expiry` job.
-    pub async fn watch_scans(&self, stop: CancellationToken) {
-        while tokio::time::timeout(TICK, stop.cancelled()).await.is_err() {
-            self.drop_expired_scans();
         }
     }
 

@@ -63,7 +63,7 @@ impl ErrorDetail {
         self
     }
 
-    /// A rejection as an error. A `From` would break type inference in released callers.
+    /// A rejection as an error.
     #[must_use]
     pub fn rejected(rejected: v1::Rejected) -> Self {
         let v1::Rejected {

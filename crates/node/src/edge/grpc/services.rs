@@ -36,8 +36,8 @@ pub struct RegistryService(pub(super) Arc<Service>);
 impl RegistryService {
     /// Wraps the service.
     #[must_use]
-    pub fn new(service: impl Into<Service>) -> Self {
-        Self(Arc::new(service.into()))
+    pub fn new(service: Service) -> Self {
+        Self(Arc::new(service))
     }
 
     pub(super) fn https_port(&self) -> Option<u16> {
@@ -56,8 +56,8 @@ pub struct AdminService(Arc<Service>);
 impl AdminService {
     /// Wraps the service.
     #[must_use]
-    pub fn new(service: impl Into<Service>) -> Self {
-        Self(Arc::new(service.into()))
+    pub fn new(service: Service) -> Self {
+        Self(Arc::new(service))
     }
 }
 
