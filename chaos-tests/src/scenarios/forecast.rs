@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_consensus::internal::avoid_leaders;
 use banyan_consensus::{Status, Timing};
 use banyan_domain::NodeId;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, LinkProbe, Probe, ProbeState, Stop};
@@ -73,10 +72,7 @@ async fn settle(forecast: &Forecast, nation: &Nation) -> Probes {
     }
     for _ in 0..SETTLE_STEPS {
         if let Some((_, leader)) = nation.leader() {
-            avoid_leaders(
-                &leader,
-                (forecast.worse_leaders)(leader.status(), &evidence),
-            );
+            leader.avoid_leaders((forecast.worse_leaders)(leader.status(), &evidence));
         }
         Simulated::sleep(TIMING.heartbeat).await;
     }

@@ -9,8 +9,8 @@ use banyan_topology::SurvivalGoal;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence};
 
 const FORECAST: Forecast = Forecast {
-    worse_leaders: |status, evidence| worse_leaders(&table(status, evidence)),
-    stops: |status, evidence, lost, site| stops(&table(status, evidence), lost, Some(site)),
+    worse_leaders: |status, evidence| table(status, evidence).worse_leaders(),
+    stops: |status, evidence, lost, site| table(status, evidence).stops(lost, Some(site)),
 };
 
 fn table(status: Status, evidence: &BTreeMap<u64, Evidence>) -> Table {
