@@ -76,6 +76,7 @@ pub mod internal {
     pub use crate::cluster::facts::stored_facts;
     pub use crate::cluster::log_check::Witnesses;
     pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
+    pub use crate::network::link_probes::LinkFault;
     pub use crate::refill::{committed, fetch_replacement, install_replacement};
     pub use crate::succession::{append_recovery, copy_state, first_entry, install_recovery};
 }

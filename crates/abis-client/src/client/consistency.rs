@@ -38,14 +38,8 @@ impl Client {
         if rolled.is_empty() {
             return Ok(Consistency::default());
         }
-        let status = self.status().await?;
-        if status["checks_captures"] == true {
+        if self.status().await?["checks_captures"] == true {
             unless_refused(self.check_at_once(rolled, slaps).await)
-        } else if status["fingerprint_algorithm"].is_string() {
-            // Release 0.2.0 refuses flat images, which would send every file to review.
-            Err(Error::Unavailable(
-                "this banyan-abis cannot check flat images; upgrade it".into(),
-            ))
         } else {
             self.check_in_pairs(rolled, slaps).await
         }

@@ -1,7 +1,7 @@
 //! Repeated and misplaced fingers, with `banyan-abis` and with a system that offers only OSIA.
 
 use axum::Router;
-use axum::routing::{get, post};
+use axum::routing::post;
 use banyan_abis_client::{Client, Kind, Options, Sample};
 use banyan_card::image::synthetic;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-use crate::fixture::{Abis, assert_unavailable, fingers};
+use crate::fixture::{Abis, fingers};
 
 async fn vendor(abis: &Abis, router: Router) -> (Client, JoinSet<std::io::Result<()>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -111,17 +111,6 @@ async fn a_finger_presented_twice_counts_once() {
     let both = client.verify("g", "p", &twice).await.unwrap();
     assert!(both.is_match());
     assert!(both.fingers.unwrap().score <= one.fingers.unwrap().score);
-}
-
-#[tokio::test]
-async fn captures_wait_for_an_old_matcher_to_be_upgraded() {
-    let abis = Abis::prepare();
-    let status = get(|| async { r#"{"fingerprint_algorithm": "nbis-mindtct-1"}"# });
-    let (old, _server) = vendor(&abis, Router::new().route("/status", status)).await;
-    assert_unavailable(
-        old.check_capture(&[named(2, 2)], &[named(13, 13)]).await,
-        "upgrade",
-    );
 }
 
 #[tokio::test]

@@ -146,9 +146,7 @@ impl Agent {
         let probed = self.replica.consensus.probe_voters().await;
         let mut was_seen = self.has_seen(repository).await?;
         for voter in &probed {
-            if let Some(reply) = &voter.reply {
-                was_seen = was_seen || is_at(repository, &reply.repository).await;
-            }
+            was_seen = was_seen || is_at(repository, &voter.reply.repository).await;
         }
         // Another voter may just have created it.
         Ok(was_seen && repository.check_exists().await.is_err())

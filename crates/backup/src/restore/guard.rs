@@ -67,12 +67,7 @@ impl Repository {
             _ => Vec::new(),
         };
         if options.test {
-            let is_test =
-                |reply: &banyan_wire::internal_v1::ProbeReply| reply.timeline == TEST_TIMELINE;
-            return match probed
-                .iter()
-                .find(|it| !it.reply.as_ref().is_some_and(is_test))
-            {
+            return match probed.iter().find(|it| it.reply.timeline != TEST_TIMELINE) {
                 None => Ok(unguarded(TEST_TIMELINE)),
                 Some(voter) => Err(BackupError::Invalid(format!(
                     "{} is running and accepts these certificates; give the test copy a topology and certificates of its own",
@@ -87,11 +82,11 @@ impl Repository {
         let (mut live, mut survivor) = (None, None);
         for voter in probed {
             match voter.reply {
-                Some(reply) if reply.has_quorum => {
+                reply if reply.has_quorum => {
                     live = Some((reply.timeline, format!("{} has a quorum", voter.node)))
                 }
                 // It was restored, and waits for the others.
-                Some(reply) if reply.timeline > progress.highest => {}
+                reply if reply.timeline > progress.highest => {}
                 _ => survivor = Some(voter.node),
             }
         }

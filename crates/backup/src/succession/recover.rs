@@ -297,9 +297,7 @@ impl Recovery<'_> {
         for (id, member) in &self.remains.members {
             let (name, is_lost) = (&member.name, self.lost.contains(id));
             let running = self.running.iter().find(|it| it.node == *name);
-            let reply = running
-                .and_then(|it| it.reply.as_ref())
-                .filter(|it| it.last_index > 0);
+            let reply = running.map(|it| &it.reply).filter(|it| it.last_index > 0);
             let is_ahead = reply.map(|it| (it.last_term, it.last_index) > (end.term, end.index));
             if is_ahead == Some(true) && !is_lost {
                 return Err(BackupError::Invalid(format!(

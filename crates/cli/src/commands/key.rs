@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use banyan_operator::cluster::access::reason;
-use banyan_wire::errors::Code;
 use banyan_wire::json::timestamp;
 use banyan_wire::v1;
 use clap::Subcommand;
@@ -21,7 +20,6 @@ use crate::session::{Session, Usual};
 
 /// How long `--wait` lets a node retry a conversion that fails without progress.
 const FAILING_MAX: Duration = Duration::from_secs(30);
-const TOO_OLD: &str = "not encrypted: the node's release is older than 0.3.0";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -199,10 +197,6 @@ async fn ask(session: &Session, nodes: &[String], master: Option<bool>) -> Resul
     for (node, answer) in nodes.iter().zip(join_all(nodes.iter().map(one)).await) {
         match answer {
             Ok(read) => shape.nodes.push(read.answer.into()),
-            Err(error) if error.code() == Some(Code::MethodUnknown) => {
-                shape.failed.insert(node.clone(), TOO_OLD.into());
-                failure = Some(Failure::from(error).with_advice(TOO_OLD));
-            }
             Err(error) => {
                 let said = error
                     .detail()

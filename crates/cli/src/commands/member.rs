@@ -270,8 +270,7 @@ fn new_node(topology: &Path, name: &str) -> Result<v1::NewMember, Failure> {
 fn moved(status: &v1::StatusResponse, topology: &Path) -> Result<Vec<v1::NewMember>, Failure> {
     let has_changed = |new: &v1::NewMember| {
         let mut members = status.members.iter().filter(|it| it.node_id == new.node_id);
-        // A node of an earlier release reports no evidence, and knows no sites.
-        members.any(|it| differs(it, new, status.evidence.is_some()))
+        members.any(|it| differs(it, new, true))
     };
     let topology = read_topology(topology)?;
     let planned = topology

@@ -187,7 +187,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
     let request = v1::GetPersonRequest {
         number: Some(number),
         consistency: Some(consistency),
-        purpose: arguments.read.here.purpose.clone(),
+        purpose: arguments.read.here.purpose,
         known_at_ms,
         true_on,
         place_dates: !global.output().json,
@@ -208,7 +208,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
     };
     let units = match global.output().json {
         true => Named::default(),
-        false => name_places(&session, person, arguments.read.here.purpose).await,
+        false => Named::of(&session, record::places(person, &[])).await,
     };
     global.output().answer(&shape, || {
         let replaced = match answer.replaced {
@@ -222,30 +222,6 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
         )
     });
     Ok(Exit::Done)
-}
-
-/// Names the places of a record as their documents did. On an older node, that takes its history.
-async fn name_places(session: &Session, person: &v1::PersonVersion, purpose: String) -> Named {
-    let mut history = vec![person.clone()];
-    if person.version > 1 && person.withheld.is_empty() && person.place_dates.is_empty() {
-        let pin = if person.pin.is_empty() {
-            format!("R{}", person.person_id)
-        } else {
-            person.pin.clone()
-        };
-        let request = v1::GetHistoryRequest {
-            pin,
-            purpose,
-            ..v1::GetHistoryRequest::default()
-        };
-        let read = match &session.node {
-            Some(node) => session.client.history_from(node, request).await,
-            None => session.client.history(request).await,
-        };
-        // Without dates, places get their newest names.
-        history = read.map(|read| read.answer.versions).unwrap_or_default();
-    }
-    Named::of(session, record::places(person, &history)).await
 }
 
 async fn get_many(global: &Global, read: Read, pins: Vec<String>) -> Result<Exit, Failure> {

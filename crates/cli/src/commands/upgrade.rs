@@ -190,11 +190,6 @@ fn check_leader(status: &v1::UpgradeStatusResponse) -> Result<(), Failure> {
 
 fn failure(error: CallError) -> Failure {
     let mut failure = Failure::from(error);
-    if failure.code.as_deref() == Some(Code::MethodUnknown.label()) {
-        return failure.with_advice(
-            "This node or the leader still runs the first release. Upgrade it first.",
-        );
-    }
     if failure.exit == Exit::OutcomeUnknown {
         failure.next = vec!["banyan upgrade status".to_owned()];
         return failure.with_advice("It is safe to run the same command again.");

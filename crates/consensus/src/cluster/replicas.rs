@@ -11,7 +11,7 @@ use banyan_wire::internal_v1::{
 };
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use tonic::{Code, Request, Status, transport::Channel};
+use tonic::{Request, Response, Status, transport::Channel};
 
 use super::log_check::Witness;
 use crate::network::probes::ask;
@@ -26,7 +26,7 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 pub enum ReplicaDigest {
     /// The member has not reached the mark, or is still hashing.
     Pending,
-    /// The member is unreachable, runs an older release, or did not apply the mark.
+    /// The member is unreachable, or did not apply the mark.
     Unknown,
     /// The digest.
     Ready(Bytes),
@@ -99,8 +99,7 @@ impl Consensus {
             };
             let probe = |rival: Member| async move {
                 let probed = ask(network.connections(), vec![rival]).await.pop();
-                let reply = probed.and_then(|it| it.reply);
-                reply.is_some_and(|it| it.has_quorum)
+                probed.is_some_and(|it| it.reply.has_quorum)
             };
             network.rollbacks().check_rival(self, probe).await;
         })
@@ -148,16 +147,8 @@ impl Consensus {
         request: HashEntryRequest,
     ) -> Result<Option<HashEntryReply>, String> {
         let reply = self.replicas(&leader)?.hash_entry(timed(request)).await;
-        Ok(match reply {
-            Ok(reply) => Some(reply.into_inner()),
-            // The leader runs an older release, so there is nothing to compare with.
-            Err(status) if status.code() == Code::Unimplemented => Some(HashEntryReply {
-                purged: true,
-                ..HashEntryReply::default()
-            }),
-            // An election or a partition, which other conditions report.
-            Err(_) => None,
-        })
+        // A failure means an election or a partition, which other conditions report.
+        Ok(reply.ok().map(Response::into_inner))
     }
 
     fn replicas(&self, member: &Member) -> Result<ReplicasClient<Channel>, String> {

@@ -18,8 +18,7 @@ pub(crate) enum FinalRefusal {
 impl FinalRefusal {
     const ALL: [Self; 3] = [Self::Removed, Self::RolledBack, Self::Diverged];
 
-    /// Returns the code, the metadata value and the message. Release 0.3.0 neither sends nor reads
-    /// the metadata, so the messages are fixed for as long as it can be a peer.
+    /// Returns the code, the metadata value and the message.
     const fn parts(self) -> (Code, &'static str, &'static str) {
         match self {
             Self::Removed => (
@@ -46,12 +45,8 @@ impl FinalRefusal {
 
     pub(crate) fn of(status: &Status) -> Option<Self> {
         Self::ALL.into_iter().find(|it| {
-            let (code, name, message) = it.parts();
-            status.code() == code
-                && match status.metadata().get(KEY) {
-                    Some(sent) => sent == name,
-                    None => status.message() == message,
-                }
+            let (code, name, _) = it.parts();
+            status.code() == code && status.metadata().get(KEY).is_some_and(|sent| sent == name)
         })
     }
 }
@@ -79,21 +74,7 @@ mod tests {
                 assert_eq!(FinalRefusal::of(&status), Some(refusal));
             }
         }
-        assert_eq!(FinalRefusal::of(&Status::permission_denied("no")), None);
-    }
-
-    #[test]
-    fn the_previous_release_sends_and_reads_only_the_message() {
-        let removed = "the sender was permanently removed from the cluster";
-        let diverged = "the receiver has applied entries that contradict the leader's log";
-        for (old, refusal) in [
-            (Status::permission_denied(removed), FinalRefusal::Removed),
-            (Status::data_loss(diverged), FinalRefusal::Diverged),
-        ] {
-            assert_eq!(FinalRefusal::of(&old), Some(refusal));
-            let new = Status::from(refusal);
-            assert_eq!((new.code(), new.message()), (old.code(), old.message()));
-        }
-        assert_eq!(FinalRefusal::of(&Status::unavailable(removed)), None);
+        let only_words = Status::permission_denied(FinalRefusal::Removed.message());
+        assert_eq!(FinalRefusal::of(&only_words), None);
     }
 }

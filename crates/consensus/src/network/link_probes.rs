@@ -45,32 +45,50 @@ impl LinkProbes for Receiver {
         let reply = self.0.exchange(from, request.into_inner());
         reply
             .map(Response::new)
-            .ok_or_else(|| Status::unimplemented("this node keeps no evidence"))
+            .ok_or_else(|| Status::unavailable("this node keeps no evidence"))
     }
 }
 
+/// Why a link probe has no reply.
+#[derive(Debug, thiserror::Error)]
+pub enum LinkFault {
+    /// The member does not know the call, so its release cannot be a peer of this one.
+    #[error("it runs a release before 0.4.0")]
+    TooOld,
+    /// The call failed, with this cause.
+    #[error("{0}")]
+    Failed(String),
+}
+
 impl Consensus {
-    /// Probes the link to a member. `None` means that it responded, but runs an older release.
+    /// Probes the link to a member.
     pub fn exchange<'a>(
         &'a self,
         to: &'a Member,
         request: ExchangeRequest,
         within: Duration,
-    ) -> BoxFuture<'a, Result<Option<ExchangeReply>, String>> {
+    ) -> BoxFuture<'a, Result<ExchangeReply, LinkFault>> {
         Box::pin(async move {
-            let network = self.peers().ok_or("the network is simulated")?.network();
-            let channel = network.channel(to.node.get(), to, Purpose::Probe)?;
+            let network = self
+                .peers()
+                .ok_or_else(|| LinkFault::Failed("the network is simulated".into()))?
+                .network();
+            let channel = network
+                .channel(to.node.get(), to, Purpose::Probe)
+                .map_err(LinkFault::Failed)?;
             let mut client =
                 LinkProbesClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
             let cause = match TokioRuntime::timeout(within, client.exchange(request)).await {
-                Ok(Ok(reply)) => return Ok(Some(reply.into_inner())),
-                Ok(Err(status)) if status.code() == Code::Unimplemented => return Ok(None),
+                Ok(Ok(reply)) => return Ok(reply.into_inner()),
+                Ok(Err(status)) if status.code() == Code::Unimplemented => {
+                    return Err(LinkFault::TooOld);
+                }
                 Ok(Err(status)) => root_cause(&status),
                 Err(_elapsed) => "no response".to_owned(),
             };
             // TCP backs off on a dead path, so a new connection notices a repair sooner.
             network.connections().forget(to.node.get(), Purpose::Probe);
-            Err(cause)
+            Err(LinkFault::Failed(cause))
         })
     }
 }

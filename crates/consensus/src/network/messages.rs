@@ -214,31 +214,21 @@ pub(crate) fn vote_to_wire<R: AsyncRuntime>(
     wire::VoteRequest {
         ballot: Some(ballot_to_wire(&request.vote)),
         last: request.last_log_id.as_ref().map(log_id_to_wire),
-        leadership_transfer: from.is_some(),
         transfer_from: from.map(ballot_to_wire),
     }
 }
 
-/// `own` is the receiver's current vote.
 pub(crate) fn vote_from_wire<R: AsyncRuntime>(
     request: wire::VoteRequest,
-    own: Vote,
 ) -> Result<VoteRequest<TypeConfig<R>>, MessageFault> {
     let vote = ballot_from_wire(request.ballot)?;
-    let leadership_transfer_from = match request.transfer_from {
-        Some(from) => Some(ballot_from_wire(Some(from))?),
-        // Releases before 0.3 do not name the leader. The target of a transfer campaigns in the
-        // term after that leader's, and a term has one leader, so the term identifies it.
-        None => Some(own).filter(|own| {
-            request.leadership_transfer
-                && own.committed
-                && own.leader_id.term.checked_add(1) == Some(vote.leader_id.term)
-        }),
-    };
+    let from = request
+        .transfer_from
+        .map(|from| ballot_from_wire(Some(from)));
     Ok(VoteRequest {
         vote,
         last_log_id: request.last.map(log_id_from_wire),
-        leadership_transfer_from,
+        leadership_transfer_from: from.transpose()?,
     })
 }
 
@@ -406,33 +396,15 @@ mod tests {
     #[test]
     fn a_message_without_a_ballot_is_refused() {
         assert!(append_from_wire::<TokioRuntime>(wire::AppendRequest::default()).is_err());
-        let (request, own) = (wire::VoteRequest::default(), Vote::new(1, 1));
-        assert!(vote_from_wire::<TokioRuntime>(request, own).is_err());
+        assert!(vote_from_wire::<TokioRuntime>(wire::VoteRequest::default()).is_err());
     }
 
     #[test]
-    fn a_vote_for_a_transfer_names_its_leader_and_keeps_the_flag_for_earlier_releases() {
+    fn a_vote_for_a_transfer_names_its_leader() {
         let mut request = VoteRequest::<C>::new(Vote::new(2, 1), None);
         request.leadership_transfer_from = Some(Vote::new_committed(1, 3));
         let sent = vote_to_wire(&request);
-        assert!(sent.leadership_transfer);
-        let own = Vote::new_committed(1, 2);
-        assert_eq!(vote_from_wire::<TokioRuntime>(sent, own).unwrap(), request);
-    }
-
-    #[test]
-    fn the_flag_of_an_earlier_release_overrides_only_the_lease_of_the_previous_term() {
-        let authorised_by = |flag, own| {
-            let mut sent = vote_to_wire(&VoteRequest::<C>::new(Vote::new(5, 1), None));
-            sent.leadership_transfer = flag;
-            let received = vote_from_wire::<TokioRuntime>(sent, own).unwrap();
-            received.leadership_transfer_from
-        };
-        let leader = Vote::new_committed(4, 3);
-        assert_eq!(authorised_by(true, leader), Some(leader));
-        assert_eq!(authorised_by(false, leader), None);
-        assert_eq!(authorised_by(true, Vote::new_committed(5, 2)), None);
-        assert_eq!(authorised_by(true, Vote::new_committed(3, 2)), None);
+        assert_eq!(vote_from_wire::<TokioRuntime>(sent).unwrap(), request);
     }
 
     #[test]

@@ -26,14 +26,9 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
     pub(crate) async fn version(&self, member: &Member) -> Result<PeerVersion, String> {
         let [_, heartbeats] = self.election_clients(member.node.get(), member)?;
         let reply = ask::<R>(heartbeats, self.ping_time()).await?;
-        let (version, feature_level_max) = match reply.feature_level_max {
-            // The first release sends neither field.
-            0 => ("0.0.0".to_owned(), FeatureLevel::FIRST),
-            level => (reply.version, FeatureLevel(level)),
-        };
         Ok(PeerVersion {
-            version,
-            feature_level_max,
+            version: reply.version,
+            feature_level_max: FeatureLevel(reply.feature_level_max),
         })
     }
 }

@@ -24,8 +24,8 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 pub struct Probed {
     /// Its name.
     pub node: String,
-    /// `None` if its release has no probes.
-    pub reply: Option<ProbeReply>,
+    /// What it says of itself.
+    pub reply: ProbeReply,
 }
 
 /// Returns those of `nodes` that are running and accept these certificates.
@@ -56,8 +56,9 @@ pub(crate) async fn ask(connections: &Connections, nodes: Vec<Member>) -> Vec<Pr
         let mut client = ProbesClient::new(channel.ok()?);
         let reply = TokioRuntime::timeout(TIMEOUT, client.probe(ProbeRequest {}));
         let reply = match reply.await.ok()? {
-            Ok(reply) => Some(reply.into_inner()),
-            Err(status) if status.code() == Code::Unimplemented => None,
+            Ok(reply) => reply.into_inner(),
+            // A node that does not know the call still runs, which must stop a restore.
+            Err(status) if status.code() == Code::Unimplemented => ProbeReply::default(),
             Err(_) => return None,
         };
         let node = node.name;

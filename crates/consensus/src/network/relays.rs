@@ -1,7 +1,7 @@
 //! Requests that reach the leader through another voter, and tasks that it gives to one.
 //!
 //! The voter names the origin, and the leader serves the request as if it came from there, so a
-//! province gains no trust on the way. A leader of an older release refuses the call.
+//! province gains no trust on the way.
 
 use std::{sync::Arc, time::Duration};
 

@@ -268,9 +268,7 @@ where
         &self,
         call: Request<wire::VoteRequest>,
     ) -> Result<VoteRequest<TypeConfig<R>>, Status> {
-        let own = self.raft.server_metrics().borrow_watched().vote;
-        let decode = |request| messages::vote_from_wire::<R>(request, own);
-        self.admitted(call, decode, |it| &it.vote)
+        self.admitted(call, messages::vote_from_wire::<R>, |it| &it.vote)
     }
 }
 

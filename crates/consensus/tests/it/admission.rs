@@ -52,8 +52,7 @@ async fn try_everything(
             term: 999,
             index: 1 << 40,
         }),
-        leadership_transfer: true,
-        transfer_from: None,
+        transfer_from: ballot(true),
     };
     let transfer = TransferRequest {
         from: ballot(true),

@@ -153,7 +153,6 @@ fn headline(page: &Page, view: &View) -> Markup {
         .members
         .iter()
         .find(|it| it.node_id == status.leader_id);
-    // A leader of an earlier release has no forecast, and has not checked the links.
     let verdict = status.forecast.as_ref().map(v1::Forecast::verdict);
     let (held, broken) = (
         verdict == Some(v1::Verdict::Held),

@@ -30,6 +30,7 @@ impl FeatureLevel {
     #[must_use]
     pub fn of_earlier_release(version: &str) -> Option<Self> {
         match version.get(..4)? {
+            "0.0." | "0.1." => Some(Self::FIRST),
             "0.2." => Some(Self::RELEASE_0_2),
             "0.3." => Some(Self::RELEASE_0_3),
             "0.4." => Some(Self::RELEASE_0_4),

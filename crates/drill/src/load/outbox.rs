@@ -56,18 +56,10 @@ impl Office {
             Ok(office) => office,
             Err(error) => return Ok(Err(skipped(access::reason(&error)))),
         };
-        let level = match Box::pin(cluster.operator()?.upgrade_status(&office.node)).await {
-            Ok(status) => status.answer.progress.unwrap_or_default().level,
-            Err(source) if source.is_retryable() => {
-                let what = "cannot read the feature level";
-                return Err(DrillError::Call { what, source });
-            }
-            // Release 0.1 does not have the call.
-            Err(error) => {
-                let why = format!("unknown feature level: {}", access::reason(&error));
-                return Ok(Err(skipped(why)));
-            }
-        };
+        let what = "cannot read the feature level";
+        let status = Box::pin(cluster.operator()?.upgrade_status(&office.node)).await;
+        let status = status.map_err(|source| DrillError::Call { what, source })?;
+        let level = status.answer.progress.unwrap_or_default().level;
         Ok(match FeatureLevel(level) < FeatureLevel::RELEASE_0_3 {
             true => Err(skipped("the outbox needs feature level 3".to_owned())),
             false => Ok(office),

@@ -146,7 +146,7 @@ impl Authorities {
         }
     }
 
-    /// `chain` is concatenated DER, leaf first. A leader of release 0.1 reads only the leaf.
+    /// `chain` is concatenated DER, leaf first.
     fn identify(
         &self,
         chain: Bytes,

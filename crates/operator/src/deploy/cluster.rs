@@ -204,8 +204,7 @@ impl<'a> Cluster<'a> {
                 "{others} of {all} voters would remain, and {needed} are needed"
             ));
         }
-        // A leader of an earlier release has no forecast.
-        if leader.forecast.is_none() || !is_heard(&leader, id) {
+        if !is_heard(&leader, id) {
             return Ok(());
         }
         let request = GetOverviewRequest {

@@ -8,6 +8,7 @@ mod words;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use banyan_domain::FeatureLevel;
 use banyan_topology::{Node, Topology};
 use banyan_wire::v1::MemberStatus;
 use schemars::JsonSchema;
@@ -208,6 +209,7 @@ impl Plan {
         {
             plan.blocked = Some("a new cluster needs all of its voters".into());
         }
+        plan.blocked = survey.why_not_rolling().or(plan.blocked);
         if scope.no_start && !is_new {
             plan.forms_cluster = false;
         }
@@ -228,6 +230,29 @@ impl Plan {
 }
 
 impl Survey<'_> {
+    /// A node can run beside the previous release, but not beside an older one.
+    fn why_not_rolling(&self) -> Option<String> {
+        let is_too_old = |version: &&String| {
+            FeatureLevel::of_earlier_release(version)
+                .is_some_and(|level| level.0 + 1 < FeatureLevel::LATEST.0)
+        };
+        let (mut any_runs, mut too_old) = (false, None);
+        for node in self.settings.topology.nodes() {
+            let (host, status) = (self.hosts[node.name()].as_ref().ok(), self.members.of(node));
+            let runs = status.is_some() || host.is_some_and(|it| it.is_running);
+            let installed = host.and_then(|it| it.package.as_ref());
+            let now = status.map(|it| &it.version).or(installed).filter(|_| runs);
+            let next = self.package.map(|it| &it.version).or(installed);
+            let version = now.into_iter().chain(next).find(is_too_old);
+            any_runs |= runs;
+            too_old = too_old.or(version.map(|version| (node.name(), version)));
+        }
+        let (name, version) = too_old.filter(|_| any_runs)?;
+        Some(format!(
+            "{name} runs or would run release {version}, which is too old for a rolling change. Stop every node with `systemctl stop banyand@NODE`, then apply the new package; see docs/runbooks/upgrade.md"
+        ))
+    }
+
     fn unlisted(&self, remove: &[String]) -> Result<Vec<Unlisted>, DeployError> {
         let nodes = self.settings.topology.nodes();
         let members = self.members.list().iter();
@@ -570,17 +595,7 @@ impl Site<'_> {
                 site,
             )
         };
-        // A voter of release 0.3 trusts only the nodes that its file listed when it started.
-        let reads_members_once = node.is_voter()
-            && self
-                .survey
-                .members
-                .of(node)
-                .is_some_and(|it| it.evidence.is_none());
-        let is_other = |old: &Topology| {
-            own_part(old) != own_part(&topology)
-                || reads_members_once && old.nodes() != topology.nodes()
-        };
+        let is_other = |old: &Topology| own_part(old) != own_part(&topology);
         let is_reloaded = |path: &String| {
             path == TOPOLOGY || path.starts_with("pki/") || config.text(BACKUP_KEY) == Some(path)
         };
@@ -633,15 +648,8 @@ impl Site<'_> {
             (false, true) => drop(step.actions.insert(Action::Promote)),
             _ => {}
         }
-        let knows_sites = members
-            .leader
-            .as_ref()
-            .is_some_and(|it| it.evidence.is_some());
-        if differs(
-            member,
-            &new_member(self.topology(), node),
-            knows_sites && !member.site_role.is_empty(),
-        ) {
+        let with_site = members.leader.is_some() && !member.site_role.is_empty();
+        if differs(member, &new_member(self.topology(), node), with_site) {
             step.actions.insert(Action::UpdateMember);
         }
         Ok(())

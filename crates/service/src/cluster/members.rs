@@ -150,14 +150,12 @@ fn with_links(
     let [before, .., after] = &all;
     let worsens =
         |unknown| fatal(after, unknown).any(|lost| !fatal(before, unknown).any(|it| it == lost));
-    // A voter of an older release will never report.
-    let can_learn = || !service.evidence().links.iter().any(|it| it.older_release);
     let is_new_voter =
         matches!(change, MemberChange::Voters { promote, .. } if !promote.is_empty());
     let code = if worsens(false) {
         Some(Code::SurvivalAtRisk)
     } else {
-        (is_new_voter && worsens(true) && can_learn()).then_some(Code::MembersNotChanged)
+        (is_new_voter && worsens(true)).then_some(Code::MembersNotChanged)
     };
     if let Some(code) = code.filter(|_| !overridden) {
         let text = format!(

@@ -164,7 +164,7 @@ impl Service {
         check_links(&table, &mut health);
         check_stores(&table, &mut health);
         check_keys(&table, &mut health);
-        check_forecast(&table, &forecast, &mut health);
+        check_forecast(&forecast, &mut health);
         Assessment {
             table,
             forecast,
@@ -292,7 +292,7 @@ fn check_keys(table: &Table, health: &mut Health) {
     }
 }
 
-fn check_forecast(table: &Table, forecast: &Forecast, health: &mut Health) {
+fn check_forecast(forecast: &Forecast, health: &mut Health) {
     for stop in forecast
         .now
         .iter()
@@ -310,20 +310,9 @@ fn check_forecast(table: &Table, forecast: &Forecast, health: &mut Health) {
             ),
         }
     }
-    let is_older = |node| {
-        table
-            .link(table.leader, node)
-            .is_some_and(|it| it.older_release)
-    };
-    let older = table
-        .voters()
-        .filter(|(id, _)| is_older(*id))
-        .map(|it| it.1.name.as_str());
-    let older = Vec::from_iter(older).join(", ");
     match forecast.verdict() {
         Verdict::Held => {}
         Verdict::NotHeld => health.add(Check::SURVIVAL_AT_RISK, describe(forecast)),
-        _ if !older.is_empty() => health.add(Check::SURVIVAL_UNPROVEN, older),
         _ => health.add(Check::SURVIVAL_UNKNOWN, describe(forecast)),
     }
 }

@@ -6,8 +6,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_consensus::internal::LinkFault;
 use banyan_consensus::{Member, OFFSET_MAX, Role, Status};
 use banyan_domain::NodeId;
+use banyan_storage::Fault;
 use banyan_wire::internal::conditions::severity;
 use banyan_wire::internal_v1::{ExchangeReply, ExchangeRequest, NodeReport};
 use banyan_wire::v1::{Evidence, LinkProbe};
@@ -32,6 +34,9 @@ const VOTER_TIMEOUT: Duration = Duration::from_secs(3);
 const PROVINCE_TIMEOUT: Duration = Duration::from_secs(14);
 /// A link is broken after so many failures in a row, or after one as long as [`PROVINCE_TIMEOUT`].
 const FAILURES_MAX: u32 = 2;
+/// A node stops if it finds a voter of too old a release this soon after its start. Later it only
+/// reports the link, so that one forgotten machine cannot stop a cluster.
+const REFUSES_OLD_VOTERS_FOR: Duration = Duration::from_secs(60);
 /// Fills a jumbo frame between voters. A province gets the first part, which fills an ordinary one.
 static PADDING: [u8; 9_000] = [0; 9_000];
 const PROVINCE_PADDING_BYTES: usize = 1_500;
@@ -167,9 +172,24 @@ impl Prober {
             self.running.spawn(async move {
                 let began = Instant::now();
                 let result = service.consensus.exchange(&to, request, within).await;
-                record(&service, &to, began, result);
+                if to.voter && matches!(result, Err(LinkFault::TooOld)) {
+                    refuse_old_voter(&service, &to);
+                }
+                record(&service, &to, began, result.map_err(|it| it.to_string()));
             });
         }
+    }
+}
+
+fn refuse_old_voter(service: &Service, voter: &Member) {
+    let now = service.clock.monotonic();
+    if now.saturating_duration_since(service.started) < REFUSES_OLD_VOTERS_FOR {
+        let cause = format!(
+            "cannot serve beside {}: {}. Stop all nodes before you upgrade them; see docs/runbooks/upgrade.md",
+            voter.name,
+            LinkFault::TooOld
+        );
+        service.stores.fault().set(Fault::new("log", cause));
     }
 }
 
@@ -213,19 +233,14 @@ fn wanted(service: &Service, state: &State, status: &Status) -> Vec<u64> {
     unheard.map(|(id, _)| id.get()).collect()
 }
 
-fn record(
-    service: &Service,
-    to: &Member,
-    began: Instant,
-    result: Result<Option<ExchangeReply>, String>,
-) {
+fn record(service: &Service, to: &Member, began: Instant, result: Result<ExchangeReply, String>) {
     let offset = service.consensus.clock_offsets().get(&to.node).copied();
     let mut state = service.findings();
     let Some(link) = state.links.get_mut(&to.node) else {
         return;
     };
     link.is_running = false;
-    link.had_leader = matches!(&result, Ok(Some(it)) if it.has_leader && to.voter).then_some(began);
+    link.had_leader = matches!(&result, Ok(it) if it.has_leader && to.voter).then_some(began);
     link.failures = match result {
         Ok(_) => 0,
         Err(_) if began.elapsed() >= PROVINCE_TIMEOUT => FAILURES_MAX,
@@ -239,7 +254,7 @@ fn record(
         probe: probe(result.as_ref().map(drop).map_err(Clone::clone)),
         clock_differs: offset
             .is_some_and(|it| u128::from(it.unsigned_abs()) > OFFSET_MAX.as_millis()),
-        older_release: matches!(result, Ok(None)),
+        ..LinkProbe::default()
     };
     let known = state
         .own
@@ -259,7 +274,7 @@ fn record(
         });
     }
     drop(state);
-    let reports = result.ok().flatten().into_iter().flat_map(|it| it.reports);
+    let reports = result.into_iter().flat_map(|it| it.reports);
     // A learner speaks only for itself.
     for report in reports.filter(|it| to.voter || it.node_id == to.node.get()) {
         let made = began.checked_sub(Duration::from_millis(report.age_ms));

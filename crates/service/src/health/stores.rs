@@ -350,16 +350,9 @@ pub(crate) async fn await_proof(service: &Service) {
 
 fn is_proof_pending(service: &Service) -> bool {
     let (status, state) = (service.consensus.status(), service.findings());
-    let is_older = |node: NodeId| {
-        state
-            .own
-            .links
-            .iter()
-            .any(|it| it.node_id == node.get() && it.older_release)
-    };
     let others = status.members.iter().filter(|(node, seen)| {
         let responds = seen.acked.is_some_and(|ago| ago < PERIOD);
-        **node != status.node && seen.votes && responds && !is_older(**node)
+        **node != status.node && seen.votes && responds
     });
     let reports = Vec::from_iter(others.map(|(node, _)| state.reports.get(node)));
     let works = |store: &&StoreProbe| failure(store.probe.as_ref()).is_none();

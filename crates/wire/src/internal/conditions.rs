@@ -127,8 +127,6 @@ macro_rules! health_conditions {
                 "the survival goal is not met";
             SURVIVAL_UNKNOWN "survival_unknown" Nothing Critical Survival "operate/health.md"
                 "evidence for the survival goal is missing";
-            SURVIVAL_UNPROVEN "survival_unproven" Nothing Warning Survival "runbooks/upgrade.md"
-                "voters of an older release report no evidence for the survival goal";
         }
     };
 }

@@ -102,7 +102,6 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
             .list_cards(session.node.as_deref(), request.clone())
             .await?
             .answer;
-        // An older node would ignore the filter.
         if arguments.signer.is_some() && !page.records_signers {
             return Err(Failure::usage("--signer needs feature level 4"));
         }

@@ -112,10 +112,8 @@ pub(super) async fn await_evidence(
         let answers = access::status_of_all(&session.client, nodes).await;
         let leader = confirmed_leader(&Vec::from_iter(answers.values().flatten()));
         let is_pending = leader.is_some_and(|leader| {
-            let mut links = leader.evidence.iter().flat_map(|it| &it.links);
             let forecast = leader.forecast.as_ref();
             forecast.is_some_and(|it| it.verdict() == Verdict::Unknown)
-                && !links.any(|it| it.older_release)
         });
         if !is_pending || Instant::now() + POLL >= deadline {
             return answers;
@@ -229,10 +227,7 @@ fn assess(answers: &Answers) -> Vec<Check> {
             .clone()
             .map(|_| "not checked: no repository is configured".into()),
     };
-    let services = leader.clone().map(|it| match it.forecast {
-        Some(_) => "no fault is known".into(),
-        None => "not checked: the leader runs an older release".into(),
-    });
+    let services = leader.clone().map(|_| "no fault is known".into());
     vec![
         check("leader", None, leader.clone().map(|it| it.node.clone())),
         check(

@@ -119,7 +119,6 @@ fn leader(seen: &Responses) -> Option<&StatusResponse> {
 fn check_clocks(seen: &Responses) -> Result<(), Failure> {
     let now = banyan_client::new_key().made().get();
     for (name, status) in seen {
-        // The first release does not report its clock.
         if let Some(clock) = banyan_wire::json::timestamp(status.clock_ms)
             && (status.clock_ms - now).abs() > KEY_AHEAD_MAX_MS
         {

@@ -98,7 +98,6 @@ impl World {
             let status = StatusResponse {
                 node_id: node.id().get(),
                 members: list.clone().collect(),
-                evidence: Some(Box::default()),
                 ..Default::default()
             };
             members.leader.get_or_insert(status.clone());
@@ -191,18 +190,32 @@ fn a_change_does_not_start_a_node_that_stopped_with_a_fatal_error() {
 }
 
 #[test]
-fn a_new_member_restarts_only_voters_of_the_previous_release() {
+fn a_release_before_the_previous_one_blocks_a_rollout_until_every_node_is_stopped() {
+    let mut world = World::new();
+    for (version, blocks) in [("0.4.0", false), ("0.3.0", true), ("0.0.0", true)] {
+        world.members.statuses.get_mut("n2").unwrap().version = version.into();
+        assert_eq!(world.plan().blocked.is_some(), blocks, "{version}");
+    }
+    // A node that does not respond is judged by its package.
+    world.members = Members::default();
+    world.host("n4").package = Some("0.3.0".into());
+    let reason = world.plan().blocked.unwrap();
+    assert!(reason.starts_with("n4 ") && reason.contains("Stop every node"));
+    for host in world.hosts.values_mut().flatten() {
+        host.is_running = false;
+    }
+    assert_eq!(world.plan().blocked, None);
+}
+
+#[test]
+fn a_new_member_restarts_no_node() {
     let mut world = World::new();
     world.ask_for(&format!(
         "{IMAGES}[[nodes]]\nid = 5\nname = 'n5'\nsite = 'nghe-an'\nrole = 'learner'"
     ));
     world.hosts.insert("n5".into(), Ok(bare()));
-    world.members.statuses.get_mut("n2").unwrap().evidence = None;
     let lines = world.lines();
-    assert_eq!(
-        lines[..2],
-        ["copy topology.toml", "copy topology.toml; restart"]
-    );
+    assert_eq!(lines[..2], ["copy topology.toml", "copy topology.toml"]);
     assert!(lines[4].ends_with("start for the first time; enable at boot; add as a member"));
 }
 
