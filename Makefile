@@ -50,7 +50,7 @@ INTEROP := interop_
 DATASET := dataset_
 SLOW_DATASET := dataset_prints_on_a_chip
 AS_ROOT := as_root_
-UPGRADE := upgrade::released::a_cluster_of_the_previous_release_upgrades_under_load
+UPGRADE := upgrade::released::
 
 FIND_PROMETHEUS := PATH="$$PATH:$(TARGET)/tools/usr/bin" command -v
 
@@ -286,7 +286,7 @@ test-full: rocksdb prometheus chaos-tools ## Run the slow tests, those that need
 	cargo test --locked --workspace --bin banyan-bench --no-fail-fast -- --include-ignored
 
 .PHONY: test-upgrade
-test-upgrade: rocksdb ## Upgrade a cluster of the previous release under load; builds that release from git, or uses OLD_BIN
+test-upgrade: rocksdb ## Upgrade clusters of the previous release and an older one; builds them from git, or uses OLD_BIN and OLDER_BIN
 	@$(build_env)
 	$(SCRIPTS)/upgrade.sh "$(TARGET)"
 

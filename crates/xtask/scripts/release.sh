@@ -1,11 +1,16 @@
 #!/usr/bin/env bash
-# Prints the directory with the programs of the previous release. They are built from git once and
-# kept in TARGET/releases, unless OLD_BIN names a directory that has them.
+# Prints the directory with the programs of the previous release, or of an older one. They are built
+# from git once and kept in TARGET/releases, unless OLD_BIN or OLDER_BIN names a directory with them.
 set -euo pipefail
-target=${1:?usage: release.sh TARGET}
+usage="usage: release.sh TARGET [previous|older]"
+target=${1:?$usage}
 
-# Release 0.4.0.
-commit=c180d97e60c6b1864e7b38bd8cc7713b1769f1f1
+case ${2:-previous} in
+  previous) commit=c180d97e60c6b1864e7b38bd8cc7713b1769f1f1 variable=OLD_BIN ;; # 0.4.0
+  older) commit=187f93ab3cc5df138b253405b21e92990f08128e variable=OLDER_BIN ;;  # 0.3.0
+  *) echo "$usage" >&2; exit 2 ;;
+esac
+given=${!variable:-}
 
 fail() { echo "release.sh: $*" >&2; exit 1; }
 rocksdb_version() { sed -n '/^name = "librocksdb-sys"/{n;p}' "$1/Cargo.lock"; }
@@ -15,8 +20,8 @@ rocksdb_version() { sed -n '/^name = "librocksdb-sys"/{n;p}' "$1/Cargo.lock"; }
 build() {
   local out=$1 source=$1.build
   git cat-file -e "$commit^{commit}" 2>/dev/null ||
-    fail "commit $commit is not in this clone. Run git fetch --unshallow, or set OLD_BIN."
-  echo "Building the previous release in $source"
+    fail "commit $commit is not in this clone. Run git fetch --unshallow, or set $variable."
+  echo "Building a release in $source"
   mkdir -p "$source"
   git archive "$commit" | tar -x -C "$source"
   local same_rocksdb=no
@@ -39,8 +44,8 @@ build() {
   rm -rf "$source"
 }
 
-old=$(realpath -m "${OLD_BIN:-$target/releases/$commit}")
-if [ -z "${OLD_BIN:-}" ] && [ ! -x "$old/banyan-abis" ]; then build "$old" >&2; fi
+old=$(realpath -m "${given:-$target/releases/$commit}")
+if [ -z "$given" ] && [ ! -x "$old/banyan-abis" ]; then build "$old" >&2; fi
 for program in banyan banyand; do
   [ -x "$old/$program" ] || fail "$old/$program is missing."
 done

@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
-# Runs the rolling upgrade test against the programs of the previous release.
+# Runs the upgrade tests against the programs of the previous release and of an older one.
 set -euo pipefail
 target=${1:?usage: upgrade.sh TARGET}
 
-test=upgrade::released::a_cluster_of_the_previous_release_upgrades_under_load
+tests=upgrade::released::
 
 fail() { echo "test-upgrade: $*" >&2; exit 1; }
 old=$("$(dirname "$0")/release.sh" "$target")
+older=$("$(dirname "$0")/release.sh" "$target" older)
 
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
-BANYAN_OLD_BIN=$old cargo test --locked --workspace --tests --quiet -- --ignored --exact "$test" |
+BANYAN_OLD_BIN=$old BANYAN_OLDER_BIN=$older \
+  cargo test --locked --workspace --tests --quiet -- --ignored --test-threads 1 "$tests" |
   tee "$log" | sed '/^$/d; /^running 0 tests/d; / 0 passed; 0 failed/d'
 # Cargo also succeeds if no test has that name.
-grep -q '^test result: ok. 1 passed' "$log" || fail "the test $test did not run."
+grep -q '^test result: ok. 2 passed' "$log" || fail "the two tests in $tests did not run."

@@ -23,7 +23,7 @@ settings() {
     test-browser) names+=(JOURNEYS) ;;
     test-interop) names+=(PYMRTD_DIR) ;;
     test-osia) names+=(OSIA_DIR EXAMPLES SEED) ;;
-    test-upgrade) names+=(OLD_BIN) ;;
+    test-upgrade) names+=(OLD_BIN OLDER_BIN) ;;
   esac
   for name in "${names[@]}"; do echo "$name=${!name:-}"; done
 }

@@ -1,16 +1,18 @@
-//! A rolling upgrade under load from the real programs of the previous release.
+//! Upgrades from the real programs of releases: rolling from the previous one, and with all nodes
+//! stopped from an older one.
 
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use banyan_drill::cluster::{LocalCluster, find_banyand, wait_for};
 use banyan_drill::load::history::History;
 use serde_json::Value;
 
 use super::{
-    BIRTH, CITIZENS, PROVINCE, WITHIN, assert_blocked, assert_nothing_lost, start_load, status,
-    wait_for_writes,
+    BIRTH, CITIZENS, FIND, PROVINCE, TARGET, WITHIN, assert_blocked, assert_nothing_lost,
+    start_load, status, wait_for_writes,
 };
 use crate::desk::{self, Desk};
 
@@ -20,7 +22,7 @@ const OLD_LEVEL: u64 = 4;
 
 /// The programs of one version.
 struct Build {
-    version: &'static str,
+    version: String,
     banyan: PathBuf,
     banyand: PathBuf,
 }
@@ -35,7 +37,7 @@ struct Mixed {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the programs of the previous release: make test-upgrade"]
 async fn a_cluster_of_the_previous_release_upgrades_under_load() {
-    let (old, new) = (&Build::old(), &Build::new());
+    let (old, new) = (&Build::released("BANYAN_OLD_BIN"), &Build::new());
     let mut mixed = Mixed::start(old).await;
     let load = start_load(&mixed.cluster, &mixed.history);
     wait_for_writes(&mixed.history).await;
@@ -92,21 +94,75 @@ async fn a_cluster_of_the_previous_release_upgrades_under_load() {
     fs::remove_dir_all(&mixed.desk.folder).unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the programs of an older release: make test-upgrade"]
+async fn a_cluster_of_an_older_release_upgrades_with_all_nodes_stopped() {
+    let (old, new) = (&Build::released("BANYAN_OLDER_BIN"), &Build::new());
+    let mut mixed = Mixed::start(old).await;
+    let load = start_load(&mixed.cluster, &mixed.history);
+    wait_for_writes(&mixed.history).await;
+    mixed.transfer("central-1", old).await;
+    load.stop().await.unwrap();
+
+    // A node that is upgraded alone refuses to serve.
+    let first = "da-nang-1";
+    mixed.stop(first).await;
+    new.install(&mixed.desk.folder.join(first));
+    mixed.cluster.start_node(first).unwrap();
+    let refused = wait_for::condition("the new node to stop", WITHIN, async || {
+        mixed.cluster.ended_with(first).ok_or("it runs".to_owned())
+    });
+    refused.await.unwrap();
+    let log = fs::read_to_string(mixed.cluster.layout().node_log(first)).unwrap();
+    assert!(log.contains("Stop all nodes before you upgrade"), "{log}");
+
+    let all = mixed.cluster.node_names();
+    for node in all.iter().filter(|node| *node != first) {
+        mixed.stop(node).await;
+    }
+    for node in &all {
+        new.install(&mixed.desk.folder.join(node));
+        mixed.cluster.start_node(node).unwrap();
+    }
+    mixed.cluster.wait_caught_up(&all, WITHIN).await.unwrap();
+    for node in &all {
+        assert_eq!(mixed.node(node)["version"], new.version, "{node}");
+    }
+    assert_nothing_lost(&mut mixed.cluster, &mixed.history).await;
+
+    let before = status(&mixed.desk, 0);
+    assert!(before["level"].as_u64().unwrap() < OLD_LEVEL);
+    mixed.desk.types("banyan upgrade finalize").ends_with(0);
+    assert_eq!(status(&mixed.desk, 0)["level"], before["latest_level"]);
+    mixed.desk.types(FIND).ends_with(0);
+    mixed.desk.types(TARGET).ends_with(0);
+    assert_nothing_lost(&mut mixed.cluster, &mixed.history).await;
+    for node in &all {
+        mixed.run(new, &format!("verify --node {node}"));
+    }
+    mixed.cluster.stop(WITHIN).await.unwrap();
+    fs::remove_dir_all(&mixed.desk.folder).unwrap();
+}
+
 impl Build {
-    fn old() -> Self {
+    /// The programs in the directory that an environment variable names.
+    fn released(variable: &str) -> Self {
         #[expect(clippy::disallowed_methods, reason = "tests have no command line")]
-        let directory = std::env::var_os("BANYAN_OLD_BIN");
-        let directory = PathBuf::from(directory.expect("make test-upgrade sets BANYAN_OLD_BIN"));
+        let directory = std::env::var_os(variable);
+        let directory = PathBuf::from(directory.expect("make test-upgrade sets the variable"));
+        let banyand = directory.join("banyand");
+        let printed = Command::new(&banyand).arg("--version").output().unwrap();
+        let printed = String::from_utf8(printed.stdout).unwrap();
         Self {
-            version: "0.4.0",
+            version: printed.split_whitespace().nth(1).unwrap().into(),
             banyan: directory.join("banyan"),
-            banyand: directory.join("banyand"),
+            banyand,
         }
     }
 
     fn new() -> Self {
         Self {
-            version: env!("CARGO_PKG_VERSION"),
+            version: env!("CARGO_PKG_VERSION").into(),
             banyan: env!("CARGO_BIN_EXE_banyan").into(),
             banyand: find_banyand(None).unwrap(),
         }
