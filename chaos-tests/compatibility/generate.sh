@@ -37,7 +37,7 @@ now() { date -u +%FT%T.%3NZ; }
 node_status() { banyan cluster status --json | jq ".nodes[0].$1 // 0"; }
 node_process() { jq '.nodes["central-1"].pid' cluster/cluster.json; }
 metric() { sh api operator@central GET /metrics | awk -v name="$1" '$1 == name { print $2 }'; }
-journal_records() { metric 'banyan_store{store="journal",property="records"}'; }
+journal_records() { metric banyan_journal_records; }
 access_check() { banyan --as auditor@central access verify --json | jq ".$1"; }
 is_anchored() { [ "$(access_check records)" = "$(accesses)" ] && [ "$(access_check unanchored)" = 0 ]; }
 is_pruned() { [ "$(journal_records)" = 0 ]; }

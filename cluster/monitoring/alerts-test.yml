@@ -12,20 +12,20 @@ tests:
       - { series: 'banyan_staleness_seconds{node="c-1",site="c"}', values: "Inf Inf Inf 0.1x237" }
       - { series: 'banyan_quorum_age_seconds{node="c-1",site="c"}', values: "0.1x240" }
       - { series: 'banyan_raft_term{node="c-1",site="c"}', values: "3x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="syncs"}', values: "0+1500x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="sync_sum_us"}', values: "0+6000000x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="sst_bytes"}', values: "2000000000x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="memtable_bytes"}', values: "64000000x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="journal",property="bytes"}', values: "0+20000x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="journal",property="budget_bytes"}', values: "8589934592x240" }
+      - { series: 'banyan_log_syncs_total{node="c-1",site="c"}', values: "0+1500x240" }
+      - { series: 'banyan_log_sync_seconds_total{node="c-1",site="c"}', values: "0+6x240" }
+      - { series: 'banyan_log_sst_bytes{node="c-1",site="c"}', values: "2000000000x240" }
+      - { series: 'banyan_log_memtable_bytes{node="c-1",site="c"}', values: "64000000x240" }
+      - { series: 'banyan_journal_used_bytes{node="c-1",site="c"}', values: "0+20000x240" }
+      - { series: 'banyan_journal_budget_bytes{node="c-1",site="c"}', values: "8589934592x240" }
       - { series: 'banyan_voter_clock_offset_seconds{node="c-1",site="c",exported_node="2"}', values: "0.02x240" }
       - { series: 'banyan_raft_committed_index{node="c-1",site="c"}', values: "90000x2 90000+1200x238" }
       - { series: 'banyan_applied_index{node="c-1",site="c"}', values: "1000x2 90000+1200x238" }
-      - { series: 'banyan_store{node="c-1",site="c",store="state",property="durable_index"}', values: "1000x2 87600+1200x238" }
+      - { series: 'banyan_state_durable_index{node="c-1",site="c"}', values: "1000x2 87600+1200x238" }
       - { series: 'banyan_raft_last_log_index{node="c-1",site="c"}', values: "90000x2 90000+1200x238" }
       - { series: 'banyan_raft_purged_index{node="c-1",site="c"}', values: "0x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="budget_entries"}', values: "2050000x240" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="budget_bytes"}', values: "2415919104x240" }
+      - { series: 'banyan_log_budget_entries{node="c-1",site="c"}', values: "2050000x240" }
+      - { series: 'banyan_log_budget_bytes{node="c-1",site="c"}', values: "2415919104x240" }
     promql_expr_test:
       - { expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: [] }
 
@@ -129,24 +129,24 @@ tests:
   - name: a disk that needs 150 ms for each sync, a node that does not keep up, one that flushes nothing, logs that are never purged
     interval: 15s
     input_series:
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="syncs"}', values: "0+50x60" }
-      - { series: 'banyan_store{node="c-1",site="c",store="log",property="sync_sum_us"}', values: "0+7500000x60" }
+      - { series: 'banyan_log_syncs_total{node="c-1",site="c"}', values: "0+50x60" }
+      - { series: 'banyan_log_sync_seconds_total{node="c-1",site="c"}', values: "0+7.5x60" }
       - { series: 'banyan_raft_committed_index{node="c-2",site="c"}', values: "0+10000x60" }
       - { series: 'banyan_applied_index{node="c-2",site="c"}', values: "0+1000x60" }
       - { series: 'banyan_staleness_seconds{node="c-2",site="c"}', values: "0+13x60" }
       - { series: 'banyan_applied_index{node="c-3",site="c"}', values: "300000+1000x60" }
-      - { series: 'banyan_store{node="c-3",site="c",store="state",property="durable_index"}', values: "5x60" }
-      - { series: 'banyan_store{node="c-4",site="c",store="log",property="sst_bytes"}', values: "4000000000x60" }
-      - { series: 'banyan_store{node="c-4",site="c",store="log",property="memtable_bytes"}', values: "400000000x60" }
-      - { series: 'banyan_store{node="c-4",site="c",store="log",property="budget_bytes"}', values: "2415919104x60" }
+      - { series: 'banyan_state_durable_index{node="c-3",site="c"}', values: "5x60" }
+      - { series: 'banyan_log_sst_bytes{node="c-4",site="c"}', values: "4000000000x60" }
+      - { series: 'banyan_log_memtable_bytes{node="c-4",site="c"}', values: "400000000x60" }
+      - { series: 'banyan_log_budget_bytes{node="c-4",site="c"}', values: "2415919104x60" }
       - { series: 'banyan_raft_last_log_index{node="c-5",site="c"}', values: "3100000x60" }
       - { series: 'banyan_raft_purged_index{node="c-5",site="c"}', values: "5000x60" }
-      - { series: 'banyan_store{node="c-5",site="c",store="log",property="budget_entries"}', values: "2050000x60" }
+      - { series: 'banyan_log_budget_entries{node="c-5",site="c"}', values: "2050000x60" }
     promql_expr_test:
       - expr: 'ALERTS{alertstate="firing"}'
         eval_time: 10m
         exp_samples:
-          - { labels: 'ALERTS{alertname="BanyanDiskSlow",alertstate="firing",severity="warning",node="c-1",site="c",store="log"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanDiskSlow",alertstate="firing",severity="warning",node="c-1",site="c"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanApplyBehind",alertstate="firing",severity="warning",node="c-2",site="c"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanStateNotFlushed",alertstate="firing",severity="warning",node="c-3",site="c"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanLogNotPurged",alertstate="firing",severity="warning",node="c-4",site="c"}', value: 1 }
@@ -155,14 +155,14 @@ tests:
   - name: a journal near its budget, and a clock that is 2 s behind
     interval: 15s
     input_series:
-      - { series: 'banyan_store{node="c-1",site="c",store="journal",property="bytes"}', values: "90x30" }
-      - { series: 'banyan_store{node="c-1",site="c",store="journal",property="budget_bytes"}', values: "100x30" }
+      - { series: 'banyan_journal_used_bytes{node="c-1",site="c"}', values: "90x30" }
+      - { series: 'banyan_journal_budget_bytes{node="c-1",site="c"}', values: "100x30" }
       - { series: 'banyan_voter_clock_offset_seconds{node="c-1",site="c",exported_node="2"}', values: "-2x30" }
     promql_expr_test:
       - expr: 'ALERTS{alertstate="firing"}'
         eval_time: 4m
         exp_samples:
-          - { labels: 'ALERTS{alertname="BanyanJournalNearBudget",alertstate="firing",severity="warning",node="c-1",site="c",store="journal"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanJournalNearBudget",alertstate="firing",severity="warning",node="c-1",site="c"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanClockOff",alertstate="firing",severity="warning",node="c-1",site="c",exported_node="2"}', value: 1 }
 
   - name: a province whose clock is wrong, and one whose clock is corrected at once
@@ -181,7 +181,7 @@ tests:
     interval: 5s
     input_series:
       - { series: 'banyan_applied_index{node="c-1",site="c"}', values: "1000+100x29 _x6 3900+100x40" }
-      - { series: 'banyan_store{node="c-1",site="c",store="state",property="durable_index"}', values: "1000x5 1600x5 2200x5 2800x5 3400x5 _x6 3400x6 4500x5 5100x5 5700x5 6300x5 6900x10" }
+      - { series: 'banyan_state_durable_index{node="c-1",site="c"}', values: "1000x5 1600x5 2200x5 2800x5 3400x5 _x6 3400x6 4500x5 5100x5 5700x5 6300x5 6900x10" }
     promql_expr_test:
       - { expr: 'max_over_time(ALERTS{alertstate="firing"}[6m])', eval_time: 6m, exp_samples: [] }
 

@@ -151,8 +151,8 @@ groups:
 
       - alert: BanyanDiskSlow
         expr: |
-          rate(banyan_store{store="log",property="sync_sum_us"}[45s])
-            / ignoring(property) rate(banyan_store{store="log",property="syncs"}[45s]) > 100000
+          rate(banyan_log_sync_seconds_total[45s])
+            / rate(banyan_log_syncs_total[45s]) > 0.1
         for: 5s
         labels: { severity: warning }
         annotations:
@@ -171,7 +171,7 @@ groups:
       - alert: BanyanStateNotFlushed
         expr: |
           banyan_applied_index offset 1m
-            > ignoring(store, property) banyan_store{store="state",property="durable_index"}
+            > banyan_state_durable_index
         for: 45s
         labels: { severity: warning }
         annotations:
@@ -182,10 +182,10 @@ groups:
       - alert: BanyanLogNotPurged
         expr: |
           max by (node, site) (banyan_raft_last_log_index - banyan_raft_purged_index)
-              > 1.5 * max by (node, site) (banyan_store{store="log",property="budget_entries"})
+              > 1.5 * max by (node, site) (banyan_log_budget_entries)
             or
-          sum by (node, site) (banyan_store{store="log",property=~"sst_bytes|memtable_bytes"})
-              > 2^28 + 1.5 * max by (node, site) (banyan_store{store="log",property="budget_bytes"})
+          max by (node, site) (banyan_log_sst_bytes + banyan_log_memtable_bytes)
+              > 2^28 + 1.5 * max by (node, site) (banyan_log_budget_bytes)
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -242,8 +242,8 @@ groups:
 
       - alert: BanyanJournalNearBudget
         expr: |
-          banyan_store{store="journal",property="bytes"}
-            / ignoring(property) banyan_store{store="journal",property="budget_bytes"} > 0.8
+          banyan_journal_used_bytes
+            / banyan_journal_budget_bytes > 0.8
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -147,7 +147,7 @@ pub(crate) async fn run(arguments: &Away) -> anyhow::Result<()> {
         machine,
         minutes: arguments.minutes,
         persons_written_meanwhile: written,
-        // What `banyan_store` calls `budget_bytes`.
+        // As in `banyan_log_budget_bytes`.
         log_budget_mib: 2 * arguments.keep_log + arguments.after_log,
         before,
         away,

@@ -53,12 +53,6 @@ struct RoleLabel {
     role: &'static str,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StoreLabels {
-    store: &'static str,
-    property: &'static str,
-}
-
 /// Bounds of latency buckets: from 100 µs by factors of two to about 13 s.
 fn latency() -> Histogram {
     Histogram::new(exponential_buckets(0.000_1, 2.0, 18))
@@ -130,7 +124,6 @@ pub struct Metrics {
     raft_snapshot: Unsigned,
     raft_purged: Unsigned,
     quorum_age: Gauge<f64, AtomicU64>,
-    peer_calls_refused: Unsigned,
     peer_refusals: Counter,
     commit_timestamp: Gauge,
     stores: StoreMetrics,
@@ -138,13 +131,11 @@ pub struct Metrics {
     voter_clock_offset: Family<VoterLabel, Gauge<f64, AtomicU64>>,
     clock_offset: Gauge<f64, AtomicU64>,
     applied_position: Unsigned,
-    commit_time: Gauge,
     staleness: Gauge<f64, AtomicU64>,
     uptime: Gauge<f64, AtomicU64>,
     started: Instant,
     persons: Unsigned,
     feature_level: Unsigned,
-    store: Family<StoreLabels, Unsigned>,
 }
 
 impl Metrics {
@@ -176,7 +167,6 @@ impl Metrics {
             raft_snapshot: Unsigned::default(),
             raft_purged: Unsigned::default(),
             quorum_age: Gauge::default(),
-            peer_calls_refused: Unsigned::default(),
             peer_refusals: Counter::default(),
             commit_timestamp: Gauge::default(),
             stores: StoreMetrics::default(),
@@ -184,13 +174,11 @@ impl Metrics {
             voter_clock_offset: Family::default(),
             clock_offset: Gauge::default(),
             applied_position: Unsigned::default(),
-            commit_time: Gauge::default(),
             staleness: Gauge::default(),
             uptime: Gauge::default(),
             started: Instant::now(),
             persons: Unsigned::default(),
             feature_level: Unsigned::default(),
-            store: Family::default(),
         };
         metrics.registered(cluster, node, site)
     }
@@ -330,11 +318,6 @@ impl Metrics {
             Unit::Seconds,
             self.quorum_age.clone(),
         );
-        r.register(
-            "peer_calls_refused",
-            "Deprecated: use banyan_peer_refusals_total",
-            self.peer_calls_refused.clone(),
-        );
         r.register_with_unit(
             "voter_clock_offset",
             "By how much a voter's clock is ahead of this node's",
@@ -351,11 +334,6 @@ impl Metrics {
             "applied_index",
             "Last applied entry",
             self.applied_position.clone(),
-        );
-        r.register(
-            "commit_time_ms",
-            "Deprecated: use banyan_commit_timestamp_seconds",
-            self.commit_time.clone(),
         );
         r.register_with_unit(
             "staleness",
@@ -378,11 +356,6 @@ impl Metrics {
             "persons",
             "Persons in this node's state",
             self.persons.clone(),
-        );
-        r.register(
-            "store",
-            "Deprecated: use banyan_log_*, banyan_state_* and banyan_journal_*",
-            self.store.clone(),
         );
         self
     }
@@ -446,7 +419,6 @@ impl Metrics {
         let age = reading.quorum_acked;
         self.quorum_age
             .set(age.map_or(f64::NAN, |age| age.as_secs_f64()));
-        self.peer_calls_refused.set(reading.peer_calls_refused);
         self.peer_refusals
             .inner()
             .fetch_max(reading.peer_calls_refused, Ordering::Relaxed);
@@ -484,7 +456,6 @@ impl Metrics {
 
     /// Takes over what the state says.
     pub fn set_state(&self, commit_time_ms: i64, persons: u64) {
-        self.commit_time.set(commit_time_ms);
         self.commit_timestamp.set(commit_time_ms / 1000);
         self.persons.set(persons);
     }
@@ -496,11 +467,6 @@ impl Metrics {
 
     /// Takes over a reading of a store.
     pub fn set_store(&self, reading: &StoreReading) {
-        let labels = StoreLabels {
-            store: reading.store,
-            property: reading.property,
-        };
-        self.store.get_or_create(&labels).set(reading.value);
         self.stores.set(reading);
     }
 
@@ -556,7 +522,6 @@ mod tests {
             "banyan_raft_role{role=\"leader\"} 1",
             "banyan_raft_role{role=\"learner\"} 0",
             "banyan_applied_index 7",
-            "banyan_peer_calls_refused 2",
             "banyan_peer_refusals_total 2",
             "# TYPE banyan_log_sync_seconds counter\nbanyan_log_sync_seconds_total 1.5",
             "banyan_quorum_age_seconds NaN",

@@ -44,8 +44,8 @@ fn metrics_only_grow() {
             && let Some((name, rest)) = line.split_once('{')
         {
             let (labels, _) = rest.split_once('}').unwrap();
-            // In these two families the label values say what is measured.
-            if matches!(name, "banyan_store" | "banyan_raft_role") {
+            // In this family the label values say what is measured.
+            if name == "banyan_raft_role" {
                 lines.insert(format!("{name}{{{labels}}}"));
             }
             for (label, _) in labels.split(',').filter_map(|pair| pair.split_once('=')) {

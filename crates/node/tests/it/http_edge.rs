@@ -109,7 +109,7 @@ fn metrics_are_for_operators_and_health_is_for_anyone() {
             "banyan_raft_role{role=\"leader\"} 1",
             "banyan_persons 1",
             "banyan_config_unknown_keys 0",
-            "banyan_store{store=\"log\",property=\"durable_index\"}",
+            "banyan_log_durable_index ",
             "banyan_access_records_total 0",
         ] {
             assert!(

@@ -1,4 +1,4 @@
-//! One typed metric, in base units, for each reading of the deprecated `banyan_store` gauge.
+//! One typed metric, in base units, for each reading of a store.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
