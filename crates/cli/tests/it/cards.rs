@@ -149,6 +149,13 @@ async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
     for pin in [&holder, &waiting] {
         assert!(office.enrol(pin).await.unwrap());
     }
+    // Even a cluster of specimens needs the signer.
+    let unnamed = v1::CardCommand {
+        lease_seconds: 60,
+        ..requests::step(&waiting, v1::CardStep::Lease)
+    };
+    let refusal = format!("{:#}", office.review(unnamed).await.unwrap_err());
+    assert!(refusal.contains("names no signer"), "{refusal}");
     run(&desk, CENTRE, "new-signer ds --dir keys", 0);
     run(&desk, CENTRE, &format!("{PRODUCE} --out out"), 0);
     run(&desk, CENTRE, &format!("deliver {holder} --serial 101"), 0);

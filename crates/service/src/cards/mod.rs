@@ -3,6 +3,7 @@
 pub(crate) mod collect;
 pub(crate) mod image_faults;
 pub(crate) mod images;
+pub(crate) mod leases;
 pub(crate) mod lookup;
 pub(crate) mod portrait;
 pub(crate) mod printable;

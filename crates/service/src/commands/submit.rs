@@ -25,7 +25,9 @@ use super::batch::{Batch, check, check_size, prepare, prepare_import};
 use super::derived_keys::stored_outcome;
 use super::quota::{Registration, is_charged};
 use super::{effects, strangers};
-use crate::cards::{images::require_images, printable, specimens::require_real};
+use crate::cards::{
+    images::require_images, leases::require_signer, printable, specimens::require_real,
+};
 use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
 use crate::feed::listings::require_period;
@@ -308,6 +310,7 @@ pub(crate) fn next_place(service: &Service, view: &ReadView) -> Result<ApplyCont
 async fn require_acceptable(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
     require_printable(service, envelope)?;
     require_period(service, envelope)?;
+    require_signer(service, envelope)?;
     require_real(service, envelope).await
 }
 
