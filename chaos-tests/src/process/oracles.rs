@@ -12,7 +12,8 @@ use super::wall::Readings;
 use super::windows;
 use crate::registers::record::{Act, Operation, Place};
 
-/// How far a stamp may be from the clock of a majority (ADR 0028), with what a step of a clock needs to be seen.
+/// How far a stamp may be from the clock of a majority (`docs/internals/consensus.md#clocks`), with
+/// what a step of a clock needs to be seen.
 const STAMP_WITHIN: Duration = Duration::from_millis(6500);
 
 /// One operation that its client saw end, and the position that it had.

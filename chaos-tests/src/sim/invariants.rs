@@ -55,17 +55,24 @@ pub enum Invariant {
     /// A node that was taken out of the membership never is a member again.
     #[strum(
         serialize = "who was taken out stays out",
-        props(source = "ADR 0031; Raft, servers keep what they promised")
+        props(
+            source = "docs/internals/consensus.md#membership-changes; Raft, servers keep what they promised"
+        )
     )]
     TakenOutStaysOut,
     /// Every set of voters can lose one and still decide, as whoever changes them asks for.
     #[strum(
         serialize = "one voter to spare",
-        props(source = "ADR 0031; judged on the membership that is changed")
+        props(
+            source = "docs/internals/consensus.md#membership-changes; judged on the membership that is changed"
+        )
     )]
     OneVoterToSpare,
     /// Only a forced recovery starts a new incarnation of the cluster.
-    #[strum(serialize = "one incarnation per recovery", props(source = "ADR 0023"))]
+    #[strum(
+        serialize = "one incarnation per recovery",
+        props(source = "docs/internals/consensus.md#openraft")
+    )]
     OneIncarnationPerRecovery,
     /// No number belongs to two persons, not even one that was cancelled.
     #[strum(
@@ -77,7 +84,10 @@ pub enum Invariant {
     #[strum(serialize = "one valid card", props(source = "ADR 0060"))]
     OneValidCard,
     /// A request, by its principal and key, has its effect once, and every answer tells of that one.
-    #[strum(serialize = "every effect once", props(source = "ADR 0013"))]
+    #[strum(
+        serialize = "every effect once",
+        props(source = "docs/internals/requests.md#idempotency")
+    )]
     EveryEffectOnce,
     /// An acknowledged item stays in its outbox, is accepted exactly if it took effect, and never
     /// changes its final outcome.
@@ -98,13 +108,13 @@ pub enum Invariant {
     /// A linearizable read shows every write that was acknowledged before it began, and no older state than another one before it.
     #[strum(
         serialize = "linearizable reads are linearizable",
-        props(source = "Herlihy and Wing 1990; ADR 0020")
+        props(source = "Herlihy and Wing 1990; docs/internals/requests.md#read-consistency")
     )]
     LinearizableReads,
     /// A read with a token shows at least the token's position; a session never goes back.
     #[strum(
         serialize = "session reads are monotonic",
-        props(source = "Terry et al. 1994; ADR 0020")
+        props(source = "Terry et al. 1994; docs/internals/requests.md#read-consistency")
     )]
     SessionReads,
     /// A local read lacks no write that was acknowledged longer ago than it says.
@@ -114,7 +124,10 @@ pub enum Invariant {
     )]
     LocalReadsWithinBound,
     /// A read shows the record as it was at the position that it names.
-    #[strum(serialize = "reads show their position", props(source = "ADR 0020"))]
+    #[strum(
+        serialize = "reads show their position",
+        props(source = "docs/internals/requests.md#read-consistency")
+    )]
     ReadsShowTheirPosition,
     /// Every index leads to a record that has what the index says, and every record is in all its indexes.
     #[strum(serialize = "indexes agree with records", props(source = "ADR 0004"))]
@@ -131,11 +144,14 @@ pub enum Invariant {
     /// Replicated time never goes back.
     #[strum(
         serialize = "replicated time never goes back",
-        props(source = "ADR 0028")
+        props(source = "docs/internals/consensus.md#clocks")
     )]
     TimeNeverGoesBack,
     /// Replicated time is true to the bound, as long as most voters' clocks are.
-    #[strum(serialize = "replicated time is true", props(source = "ADR 0028"))]
+    #[strum(
+        serialize = "replicated time is true",
+        props(source = "docs/internals/consensus.md#clocks")
+    )]
     TimeIsTrue,
     /// A node stops on a fault only if its disk gave one, and starts again after any loss of power.
     #[strum(serialize = "nodes outlive faults", props(source = "ADR 0003"))]

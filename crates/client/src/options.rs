@@ -30,7 +30,8 @@ pub struct Options {
     pub backoff_max: Duration,
     /// How calls travel. [`Transport::Streams`] by default.
     pub transport: Transport,
-    /// Whether a node that does not lead is asked to send writes on to the leader (ADR 0024). `false` by default: it says where the leader is,
+    /// Whether a node that does not lead is asked to send writes on to the leader
+    /// (`docs/internals/requests.md#forwarding`). `false` by default: it says where the leader is,
     /// and the client goes there, unless the node is provincial or the leader is unreachable.
     pub forward: bool,
 }
@@ -38,7 +39,8 @@ pub struct Options {
 /// How calls to the registry travel. Batches of writes and calls about the cluster are unary in either case.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Transport {
-    /// All calls to a node share one stream: a fraction of the CPU of unary calls, on both sides (ADR 0016).
+    /// All calls to a node share one stream: a fraction of the CPU of unary calls, on both sides
+    /// (`docs/internals/requests.md#streams`).
     #[default]
     Streams,
     /// Each call is an HTTP/2 request of its own.

@@ -1,4 +1,5 @@
-//! A cluster that begins with a population: one voter is given the state before anything runs, and the others get a snapshot of it (ADR 0045).
+//! A cluster that begins with a population: one voter is given the state before anything runs, and
+//! the others get a snapshot of it (`docs/internals/consensus.md#offline-import`).
 //!
 //! Nothing of it goes through a log. What is loaded stands at positions of a term in which nobody was elected, and to Raft the node then is one that has
 //! installed a snapshot and purged its log up to it: it holds more than any other voter, so that it alone can be elected, and it sends the

@@ -6,7 +6,8 @@ use openraft::{Config, SnapshotPolicy};
 
 /// How fast a dead leader is noticed: the first in line stands for election soon after `election_min` (`succession`), and a follower that hears nothing
 /// at the latest after a random time between `election_min` and `election_max`, as in Ongaro's thesis (section 3.4) and in etcd. Half of `election_max`
-/// is also the longest stall of a leader that goes on: its lease (ADR 0026).
+/// is also the longest stall of a leader that goes on: its lease
+/// (`docs/internals/consensus.md#elections`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// How often a leader that has nothing to replicate shows that it lives.

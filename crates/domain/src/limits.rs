@@ -111,7 +111,8 @@ pub const SCAN_PAGE_MAX: usize = 1_000;
 /// Versions that one page of a history holds.
 pub const HISTORY_PAGE_MAX: usize = 100;
 
-/// Numbers of a salted sequence that are tried before the pages of the bucket are looked through (ADR 0018).
+/// Numbers of a salted sequence that are tried before the pages of the bucket are looked through
+/// (`docs/internals/storage.md#pin-page-counts`).
 pub const PIN_TRIES_MAX: usize = 64;
 
 /// Numbers in one bucket of personal identification numbers: six free digits (Decree 137/2015/ND-CP Art. 13).

@@ -49,11 +49,13 @@
 //! A record is *in an area* if its place of birth registration or its permanent, temporary or current residence lies
 //! there; a temporary residence counts as soon as it is recorded, since the office that awaits somebody prepares the papers, and through its last day. A person's *home* is the permanent residence, and where none is known the temporary residence and the place of
 //! birth registration. A number that was issued before and names another place than the registrar's area is for the centre to
-//! confirm and enter: whoever could write it down could use up the numbers of any province (ADR 0017).
+//! confirm and enter: whoever could write it down could use up the numbers of any province
+//! (`docs/guides/registry.md#jurisdiction`).
 //!
 //! Nobody is drawn into an area by his number alone: whoever could do that would read and correct every record. The office of the home *lets go* of a person by taking
 //! the declaration of an absence to that area; a newborn goes where a parent lives whom its birth names, and whose residence was ended is free to go anywhere. For the same
-//! reason a registrar corrects where somebody lives only at the home, and the centre registers every other move (ADR 0049).
+//! reason a registrar corrects where somebody lives only at the home, and the centre registers
+//! every other move (`docs/guides/registry.md#residence`).
 //!
 //! Test persons are born where no registrar's area is, so that only the centre makes any (ADR 0040).
 //!
@@ -289,7 +291,8 @@ impl Denial {
     }
 }
 
-/// Decides by the table of [this module](self), and says which fields may be shown. What no row allows is denied (ADR 0011).
+/// Decides by the table of [this module](self), and says which fields may be shown. What no row
+/// allows is denied (`docs/internals/requests.md#authorisation`).
 ///
 /// # Errors
 /// The [`Denial`] that says why not.

@@ -1,4 +1,4 @@
-//! Paces compaction so that it delays requests little (ADR 0058).
+//! Paces compaction so that it delays requests little (`docs/internals/storage.md#compaction`).
 //!
 //! RocksDB's rate limiter counts bytes per file write, so a compaction still holds a core for
 //! milliseconds at a time. A compaction filter sees every key and can pause far more often.

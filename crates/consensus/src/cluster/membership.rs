@@ -132,7 +132,8 @@ where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
-    /// Changes the membership at the leader and waits, at most `within`, until the change is committed (Ongaro 2014, section 4.3; ADR 0031). What
+    /// Changes the membership at the leader and waits, at most `within`, until the change is
+    /// committed (Ongaro 2014, section 4.3; `docs/internals/consensus.md#membership-changes`). What
     /// is so already is no error.
     ///
     /// Who is to vote must answer the leader and have nearly all of its log. Whether the survival goal holds is for the caller: `judge` is asked

@@ -74,7 +74,8 @@ where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
-    /// Sends a client's call to another member, which serves it as its own, and waits at most `within` (ADR 0024). `certificate` is the
+    /// Sends a client's call to another member, which serves it as its own, and waits at most
+    /// `within` (`docs/internals/requests.md#forwarding`). `certificate` is the
     /// client's, in DER, as it was shown to this node.
     ///
     /// # Errors

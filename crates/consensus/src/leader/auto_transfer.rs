@@ -54,7 +54,8 @@ const CLOCK_FAR: &str = "the clock is far from most voters'";
 /// Why a leader goes that an operator has taken out of the voters: the one reason that is no trouble.
 const VOTES_NO_MORE: &str = "it is no longer a voter";
 
-/// Where the leader should be, and how patiently it goes there (ADR 0025).
+/// Where the leader should be, and how patiently it goes there
+/// (`docs/internals/consensus.md#leader-transfer`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Preference {
     /// Sites, the best first. Sites not named come last, all alike; with none named leadership stays where it is.

@@ -81,7 +81,7 @@ where
 {
     /// Hands leadership to another voter and waits until it leads, at most `within` and at most twice the longest election wait. Proposals that
     /// arrive meanwhile wait, and are then refused with a hint to the new leader, or go on here if the transfer is undone (Ongaro 2014, section 3.10;
-    /// ADR 0025).
+    /// `docs/internals/consensus.md#leader-transfer`).
     ///
     /// # Errors
     /// See [`TransferError`].

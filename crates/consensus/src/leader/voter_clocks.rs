@@ -18,7 +18,8 @@ use banyan_seeded_bugs::{SeededBug, planted};
 
 use crate::clock::millis;
 
-/// Two voters' clocks may lie so far apart in a registry: 5 s (ADR 0028).
+/// Two voters' clocks may lie so far apart in a registry: 5 s
+/// (`docs/internals/consensus.md#clocks`).
 pub const OFFSET_MAX: Duration = Duration::from_secs(5);
 /// A clock that was not heard for so long says nothing any more.
 const HEARD_WITHIN: Duration = Duration::from_secs(10);

@@ -30,7 +30,7 @@ use crate::{
     types::TypeConfig,
 };
 
-/// Serves, at the leader, what other nodes forward (ADR 0024).
+/// Serves, at the leader, what other nodes forward (`docs/internals/requests.md#forwarding`).
 pub trait ForwardHandler: Send + Sync + 'static {
     /// Serves one call. `from` is the node that forwards it, as its certificate says; `certificate`, in DER, is what it says that its
     /// caller has shown. Neither the caller nor what it asks for has been checked.

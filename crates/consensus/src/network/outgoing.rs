@@ -23,7 +23,8 @@ const TRANSFERS_MAX: u32 = 4;
 const RATE_MIN: u64 = 1 << 20;
 
 /// Bytes per second of each transfer to a province when no rate is configured. It is per transfer,
-/// so that concurrent transfers cannot make one outlast the leader's log (ADR 0005).
+/// so that concurrent transfers cannot make one outlast the leader's log
+/// (`docs/internals/consensus.md#snapshots`).
 const PROVINCE_RATE: u64 = 64 << 20;
 
 /// So long one province is believed once that it was sent damage. To look into it is to read the whole checkpoint, and with a bad disk, or by intent, a

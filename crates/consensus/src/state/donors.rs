@@ -1,5 +1,5 @@
 //! Who sends a snapshot: another voter, if one can, and of those the nearest to the receiver. The leader does it itself only where nobody else can, so that
-//! a province that joins costs it nothing (ADR 0047).
+//! a province that joins costs it nothing (`docs/internals/consensus.md#choosing-the-sender`).
 //!
 //! Learners never do: a province could make up another one's state, and nothing that is cheaper than reading all of it would tell.
 

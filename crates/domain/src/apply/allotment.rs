@@ -1,4 +1,5 @@
-//! Allotment of a number, and the counts that keep it short (ADR 0006, ADR 0018).
+//! Allotment of a number, and the counts that keep it short (ADR 0006,
+//! `docs/internals/storage.md#pin-page-counts`).
 
 use std::ops::Range;
 

@@ -24,7 +24,8 @@ const NAMESAKES_MAX: usize = 8;
 const CANDIDATES_MAX: usize = 3;
 const DAY_MS: i64 = 86_400_000;
 
-/// The person already registered from the command's document, which describes `data` (ADR 0017).
+/// The person already registered from the command's document, which describes `data`
+/// (`docs/guides/registry.md#jurisdiction`).
 pub(super) fn of_document<V: View>(
     work: &Work<'_, V>,
     data: &PersonData,

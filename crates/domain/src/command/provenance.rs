@@ -226,7 +226,8 @@ impl DocumentKind {
         at < accepted.len()
     }
 
-    /// Whether such a document proves a death also to an office that does not know the person (ADR 0017).
+    /// Whether such a document proves a death also to an office that does not know the person
+    /// (`docs/guides/registry.md#jurisdiction`).
     #[must_use]
     pub const fn proves_death(self) -> bool {
         matches!(self, Self::DeathCertificate | Self::CourtDecision)
@@ -247,7 +248,7 @@ pub struct SourceDocument {
 /// Names the document of a first registration: a form or certificate is entered once.
 ///
 /// The office is what the client writes. The area is what its certificate says, so that nobody takes up the numbers of an
-/// office outside its own province (ADR 0017).
+/// office outside its own province (`docs/guides/registry.md#jurisdiction`).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FormKey {
     /// Province of the registrar who entered it, by the first list that has the area: no reform changes it. None for the centre, whose forms count in the whole

@@ -28,7 +28,8 @@ pub enum Rejection {
     /// A person is registered with this 9-digit card number.
     #[error("a person is already registered under this 9-digit identity card number")]
     CmndAlreadyRegistered,
-    /// The document was entered before, by somebody of the same area or by the centre (ADR 0017).
+    /// The document was entered before, by somebody of the same area or by the centre
+    /// (`docs/guides/registry.md#jurisdiction`).
     #[error("this document of this office has already been entered")]
     FormAlreadyRegistered,
     /// The number cannot belong to this person.

@@ -1,4 +1,5 @@
-//! Duplicate records: report, merge, dismiss and unmerge (ADR 0053).
+//! Duplicate records: report, merge, dismiss and unmerge
+//! (`docs/guides/registry.md#duplicate-records`).
 
 use crate::command::provenance::Reason;
 use crate::persons::fields::PersonField;

@@ -1,4 +1,5 @@
-//! Links a principal to a person's record, to detect conflicts of interest (ADR 0054).
+//! Links a principal to a person's record, to detect conflicts of interest
+//! (`docs/guides/registry.md#conflicts-of-interest`).
 
 use crate::command::provenance::{Principal, Reason};
 use crate::persons::pin::Pin;

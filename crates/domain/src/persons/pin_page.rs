@@ -11,7 +11,8 @@ use std::ops::Range;
 use crate::limits::{BUCKET_NUMBERS, BUCKET_PAGES, PAGE_NUMBERS};
 use crate::persons::pin::{Pin, PinBucket};
 
-/// One page of a bucket: 4,096 neighbouring numbers, 576 on the last (ADR 0018).
+/// One page of a bucket: 4,096 neighbouring numbers, 576 on the last
+/// (`docs/internals/storage.md#pin-page-counts`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PinPage {
     bucket: PinBucket,

@@ -1,7 +1,7 @@
 //! Households, residence status and office tasks (Law 68/2020/QH14).
 //!
 //! Who lives together stands in the record of the household, one version for each change; each member's own record names the household. One command changes
-//! both (ADR 0049).
+//! both (`docs/guides/registry.md#residence`).
 
 use std::fmt;
 

@@ -1,6 +1,8 @@
 //! Notified stays of fewer than 30 days (Law 68/2020/QH14 Art. 30).
 //!
-//! They have records of their own: a night in an hotel makes no version of the guest's record, so that nobody who may see that one has a newer version learns of it (ADR 0055).
+//! They have records of their own: a night in an hotel makes no version of the guest's record, so
+//! that nobody who may see that one has a newer version learns of it
+//! (`docs/guides/registry.md#short-stays`).
 
 use std::fmt;
 

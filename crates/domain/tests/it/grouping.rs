@@ -144,7 +144,8 @@ fn indexes_agree_with_records(view: &MemoryView) {
         );
         if let Some(cmnd) = version.data.cmnd {
             let holder = cmnds.entry(cmnd).or_insert(None);
-            // A closed record keeps its card, unless the one that stays has taken it over (ADR 0053).
+            // A closed record keeps its card, unless the one that stays has taken it over
+            // (docs/guides/registry.md#duplicate-records).
             let kept = merged.map(|kept| view.version(kept).unwrap().unwrap());
             let taken_over = kept.is_some_and(|kept| kept.data.cmnd == Some(cmnd));
             if newest.data.cmnd == Some(cmnd) && !taken_over {

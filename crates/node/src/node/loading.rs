@@ -1,4 +1,5 @@
-//! `banyand load`: fills the data directory of a new cluster's first voter with a population, before anything runs (ADR 0045).
+//! `banyand load`: fills the data directory of a new cluster's first voter with a population,
+//! before anything runs (`docs/internals/consensus.md#offline-import`).
 //!
 //! Every command goes through the same parsing, policy and domain rules as one that a client submits; what is left out is the log, and everything that
 //! makes a log agree with others.

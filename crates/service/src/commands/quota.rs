@@ -1,7 +1,9 @@
 //! How many persons the registrars of one area register in a day.
 //!
 //! A number is never given twice, and a province has a million of them for each sex and year of birth. Whoever has a registrar's certificate could
-//! invent births until none is left, in a quarter of an hour (ADR 0043). A leader counts in memory, starting from the day's audit records.
+//! invent births until none is left, in a quarter of an hour
+//! (`docs/guides/registry.md#daily-quota`). A leader counts in memory, starting from the day's
+//! audit records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};

@@ -1,4 +1,5 @@
-//! The scans that this node holds for their next page: how many, how long, for whom, and where they stand (ADR 0021).
+//! The scans that this node holds for their next page: how many, how long, for whom, and where they
+//! stand (`docs/internals/requests.md#scans`).
 //!
 //! A scan stands at one page. Its cursor asks for the next one; the one before asks for this page again, since an answer may get
 //! lost. A page is the same however often it is asked for: the state is held, and so is where the page begins.

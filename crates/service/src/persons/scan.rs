@@ -1,4 +1,4 @@
-//! Paginated scans, with all pages from one snapshot (ADR 0021).
+//! Paginated scans, with all pages from one snapshot (`docs/internals/requests.md#scans`).
 
 use std::sync::Arc;
 use std::time::Duration;

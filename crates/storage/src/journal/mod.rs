@@ -1,7 +1,8 @@
 //! The journal: records that belong to this node alone, durable by their own group-commit thread.
 //!
 //! It is not part of a digest or a snapshot. An access record is synced here before its read is
-//! answered (ADR 0014), and pruned only after it has been shipped and anchored (ADR 0064). Past its
+//! answered (`docs/internals/requests.md#access-records`), and pruned only after it has been
+//! shipped and anchored (ADR 0064). Past its
 //! disk budget, the journal refuses new records.
 //!
 //! | family | tag | key | value (sealed) |
@@ -52,7 +53,9 @@ pub struct AccessRecord {
     pub bytes: Bytes,
 }
 
-/// The journal of a node: records of its own, which are never replicated (ADR 0014). Cheap to clone; the last clone to go stops the writer
+/// The journal of a node: records of its own, which are never replicated
+/// (`docs/internals/requests.md#access-records`). Cheap to clone; the last clone to go stops the
+/// writer
 /// after it has written what is queued.
 #[derive(Clone)]
 pub struct Journal(Arc<Inner>);

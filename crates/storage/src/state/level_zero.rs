@@ -1,7 +1,9 @@
-//! Lets more tables gather on level 0 while little is applied (ADR 0058).
+//! Lets more tables gather on level 0 while little is applied
+//! (`docs/internals/storage.md#compaction`).
 //!
 //! RocksDB counts the tables of level 0, however small, and merges them with all that they overlap: for a family whose keys come in no order, the
-//! whole next level, if that is up to twenty times as large. A quiet node flushes by the clock (ADR 0042), so that its tables are small. A busy one is
+//! whole next level, if that is up to twenty times as large. A quiet node flushes by the clock
+//! (`docs/internals/storage.md#flushes`), so that its tables are small. A busy one is
 //! better served by few tables, since every scan looks into each of them.
 
 use std::time::{Duration, Instant};

@@ -1,6 +1,8 @@
 //! Merges small tables of the families that grow.
 //!
-//! RocksDB moves their tables to the last level without opening them (ADR 0029), so that each flush leaves one for good, and each snapshot flushes. Within some
+//! RocksDB moves their tables to the last level without opening them
+//! (`docs/internals/storage.md#column-families`), so that each flush leaves one for good, and each
+//! snapshot flushes. Within some
 //! years they would be hundreds of thousands: links in every checkpoint, lines in its manifest, files to open. Here several that lie side by side become one,
 //! while nothing much is applied: a population that is loaded has the disk and the cores to itself.
 

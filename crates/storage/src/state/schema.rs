@@ -74,7 +74,8 @@ pub use tags::{
 /// The column families, in the order of their tags.
 ///
 /// Each kind of key that grows has a family of its own: in one that they share, every flushed file would span the keys of all of them and
-/// overlap every other file, and compaction would write everything again and again instead of moving files that it need not open (ADR 0029).
+/// overlap every other file, and compaction would write everything again and again instead of
+/// moving files that it need not open (`docs/internals/storage.md#column-families`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Family {
     /// What is rewritten with every group: position, membership, counters; and the few reforms of administrative units.

@@ -97,7 +97,8 @@ fn records_of_format_11_decode() {
     );
 }
 
-/// The digest of ADR 0029 is that of format 1: over all keys in their order, whatever family each is in.
+/// The digest of `docs/internals/storage.md#column-families` is that of format 1: over all keys in
+/// their order, whatever family each is in.
 #[test]
 fn digest_runs_over_all_keys_in_order() {
     let directory = tempfile::tempdir().unwrap();
