@@ -14,7 +14,6 @@ use crate::commands::read::ReadHere;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::global::Global;
-use crate::output::note;
 use crate::session::{Session, Usual};
 
 /// The largest page that a node serves.
@@ -91,13 +90,7 @@ pub(super) async fn run(global: &Global, arguments: &Scan) -> Result<Exit, Failu
             only: "deceased_without_pin".to_owned(),
             ..request
         };
-        match arguments.load(&session, deceased, &mut records).await {
-            Ok(_) => {}
-            Err(failure) if failure.faults.iter().any(|it| it.field == "only") => {
-                note("Persons who died without a PIN are left out: the node is older than 0.4.0.");
-            }
-            Err(failure) => return Err(failure),
-        }
+        arguments.load(&session, deceased, &mut records).await?;
     }
 
     let (threshold, limit) = (arguments.threshold, arguments.max_histories);
