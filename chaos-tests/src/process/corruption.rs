@@ -213,7 +213,7 @@ async fn read_some(
             ..v1::GetHistoryRequest::default()
         };
         // A refusal is right, too.
-        let Ok(answer) = reader.history_from(node, request).await else {
+        let Ok(answer) = reader.get_history(Some(node), request).await else {
             continue;
         };
         let wrong = wrong_versions(&pin, &promised, &answer.answer, applied);

@@ -7,7 +7,7 @@ use std::io;
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use banyan_client::Client;
+use banyan_client::{Client, v1::RunJobRequest};
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_drill::cluster::{access, wait_for};
 use banyan_storage::internal::{is_repair_deferred, may_repair, repair_times};
@@ -88,8 +88,12 @@ async fn damage_until_set_aside(
             Err(error) if !is_not_found(&error) => return Err(error),
             Ok(None) | Err(_) => continue,
         }
+        let scrub = RunJobRequest {
+            name: SCRUB.into(),
+            ..Default::default()
+        };
         // This fails if the node has met the damage already, and is restarting.
-        let started = Box::pin(operator.run_job(node, SCRUB)).await;
+        let started = Box::pin(operator.run_job(node, &scrub)).await;
         let request = started.map_or(u64::MAX, |it| it.answer.request);
         let is_set_aside = wait_for::condition("a repair", DONE_WITHIN, async || {
             if repairs(data) != before {

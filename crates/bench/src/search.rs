@@ -66,7 +66,7 @@ pub(crate) async fn run(arguments: &Search) -> anyhow::Result<()> {
             for ((residents, client, _), micros) in registries.iter().zip(&mut micros) {
                 let request = query(kind, &residents[at * residents.len() / queries]);
                 let start = Instant::now();
-                let found = client.find_persons(request).await?.answer;
+                let found = client.find_persons(None, request).await?.answer;
                 micros.push(start.elapsed().as_micros());
                 ensure!(
                     !found.persons.is_empty(),
@@ -89,11 +89,14 @@ pub(crate) async fn run(arguments: &Search) -> anyhow::Result<()> {
 
 /// The residents of Hà Nội, the registrar's area.
 async fn residents(client: &Client) -> anyhow::Result<Vec<(v1::PersonName, v1::Date)>> {
-    let mut scan = client.scan_persons(v1::ScanPersonsRequest {
-        unit: "01".into(),
-        page_size: 1_000,
-        ..Default::default()
-    });
+    let mut scan = client.scan_persons(
+        None,
+        v1::ScanPersonsRequest {
+            unit: "01".into(),
+            page_size: 1_000,
+            ..Default::default()
+        },
+    );
     let mut residents = Vec::new();
     while let Some(page) = scan.next().await? {
         let records = page

@@ -44,7 +44,7 @@ pub(crate) async fn fill_in(
     };
     let answer = session
         .client
-        .units(session.node.as_deref(), request)
+        .get_units(session.node.as_deref(), request)
         .await?;
     for (place, named) in places.into_iter().zip(answer.answer.places) {
         // A unit that is gone stays as it was written.
@@ -113,7 +113,10 @@ impl Named {
             places: asked,
             ..v1::GetUnitsRequest::default()
         };
-        let answer = session.client.units(session.node.as_deref(), request).await;
+        let answer = session
+            .client
+            .get_units(session.node.as_deref(), request)
+            .await;
         let Ok(answer) = answer else {
             return Self::default();
         };

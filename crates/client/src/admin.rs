@@ -3,19 +3,12 @@
 use std::time::Duration;
 
 use banyan_wire::v1;
-use banyan_wire::v1::cluster_admin_client::ClusterAdminClient;
-use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
-use banyan_wire::v1::cluster_jobs_client::ClusterJobsClient;
-use banyan_wire::v1::cluster_keys_client::ClusterKeysClient;
-use banyan_wire::v1::cluster_time_client::ClusterTimeClient;
-use banyan_wire::v1::cluster_upgrade_client::ClusterUpgradeClient;
-use tonic::Status;
+use prost::Message;
 
-use crate::channels::Channel;
-use crate::client::{Client, change_error, distinct};
+use crate::client::{Client, distinct};
+use crate::erased::{Call, IfLost, send, typed};
 use crate::error::CallError;
-use crate::link::{ANSWER_BYTES_MAX, Link, timed};
-use crate::reads::{Read, read};
+use crate::reads::Read;
 use crate::retry::{Journey, Roaming};
 use crate::target::Target;
 
@@ -29,13 +22,7 @@ impl Client {
     /// [`CallError::Unavailable`] if that node did not answer; [`CallError::UnknownEndpoint`] or [`CallError::Url`] if `endpoint` is neither a
     /// name of the context nor a URL; [`CallError::Refused`] and [`CallError::Untrusted`] as for any call.
     pub async fn status(&self, endpoint: &str) -> Result<Read<v1::StatusResponse>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            Ok(admin(link.channel())
-                .status(timed(v1::StatusRequest {}, time))
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::StatusRequest {}).await
     }
 
     /// One node's digest at the mark with the log index `position`. One try at this endpoint only, of at most 3 s.
@@ -47,14 +34,7 @@ impl Client {
         endpoint: &str,
         position: u64,
     ) -> Result<Read<v1::GetDigestResponse>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::GetDigestRequest { position }, time);
-            Ok(admin(link.channel())
-                .get_digest(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::GetDigestRequest { position }).await
     }
 
     /// Has one node hold its whole state against itself, or joins the verification that is under way there. One try at this endpoint only, of at most 3 s.
@@ -65,32 +45,18 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::VerificationStatus>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::StartVerificationRequest {}, time);
-            Ok(admin(link.channel())
-                .start_verification(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::StartVerificationRequest {}).await
     }
 
     /// How far that has come, or what the last one has found. One try at this endpoint only, of at most 3 s.
     ///
     /// # Errors
     /// As [`Client::status`].
-    pub async fn verification(
+    pub async fn get_verification(
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::VerificationStatus>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::GetVerificationRequest {}, time);
-            Ok(admin(link.channel())
-                .get_verification(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::GetVerificationRequest {}).await
     }
 
     /// Starts or polls a backup job on one node. Repeat the request until the job has finished.
@@ -102,12 +68,7 @@ impl Client {
         endpoint: &str,
         request: &v1::RunBackupRequest,
     ) -> Result<Read<v1::RunBackupResponse>, CallError> {
-        read(self.at(endpoint)?, |link, time| async move {
-            let request = timed(request.clone(), time);
-            let mut client = ClusterBackupClient::new(link.channel());
-            Ok(client.run_backup(request).await?.into_inner())
-        })
-        .await
+        read(self.at(endpoint)?, request).await
     }
 
     /// Shows the keys that encrypt one node's data directory.
@@ -115,14 +76,7 @@ impl Client {
     /// # Errors
     /// As [`Client::status`].
     pub async fn get_keys(&self, endpoint: &str) -> Result<Read<v1::KeyStatus>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::GetKeysRequest {}, time);
-            Ok(ClusterKeysClient::new(link.channel())
-                .get_keys(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::GetKeysRequest {}).await
     }
 
     /// Rotates one node's master key or data key. A retry can add a further data key.
@@ -134,14 +88,7 @@ impl Client {
         endpoint: &str,
         master: bool,
     ) -> Result<Read<v1::KeyStatus>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::RotateKeyRequest { master }, time);
-            Ok(ClusterKeysClient::new(link.channel())
-                .rotate_key(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::RotateKeyRequest { master }).await
     }
 
     /// Lists one node's background jobs.
@@ -149,14 +96,7 @@ impl Client {
     /// # Errors
     /// As [`Client::status`].
     pub async fn list_jobs(&self, endpoint: &str) -> Result<Read<v1::ListJobsResponse>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(v1::ListJobsRequest {}, time);
-            Ok(ClusterJobsClient::new(link.channel())
-                .list_jobs(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, &v1::ListJobsRequest {}).await
     }
 
     /// Asks one node to run a job now. [`Client::list_jobs`] shows when the run has ended.
@@ -166,32 +106,9 @@ impl Client {
     pub async fn run_job(
         &self,
         endpoint: &str,
-        name: &str,
-    ) -> Result<Read<v1::RunJobResponse>, CallError> {
-        let request = v1::RunJobRequest {
-            name: name.into(),
-            ..Default::default()
-        };
-        self.run_job_with(endpoint, &request).await
-    }
-
-    /// As [`Client::run_job`], with the job's options.
-    ///
-    /// # Errors
-    /// As [`Client::status`].
-    pub async fn run_job_with(
-        &self,
-        endpoint: &str,
         request: &v1::RunJobRequest,
     ) -> Result<Read<v1::RunJobResponse>, CallError> {
-        read(self.question(endpoint)?, |link, time| async move {
-            let request = timed(request.clone(), time);
-            Ok(ClusterJobsClient::new(link.channel())
-                .run_job(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        read(self.question(endpoint)?, request).await
     }
 
     /// Makes one node take a checkpoint of its state now. Tries this endpoint only, until the deadline.
@@ -202,14 +119,7 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::TakeSnapshotResponse>, CallError> {
-        change(self.at(endpoint)?, |link, time| async move {
-            let request = timed(v1::TakeSnapshotRequest {}, time);
-            Ok(admin(link.channel())
-                .take_snapshot(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        change(self.at(endpoint)?, &v1::TakeSnapshotRequest {}).await
     }
 
     /// Has one node's disk take `by` longer for each sync, for `time` (whole milliseconds; 10 s and 15 minutes at most); without `by`, as long as it takes.
@@ -232,28 +142,13 @@ impl Client {
         self.disturb_disk(endpoint, request).await
     }
 
-    /// Has one node's disk be full: the node stops on its next write, and may do so before it answers. Asked once: a node that has been started again
-    /// must not stop again.
+    /// Has one node's disk be full. The node pauses for `time`, 15 minutes at most, and then resumes
+    /// by itself. With a `time` of zero it stops on its next write, and may do so before it answers.
+    /// Asked once: a node that has been started again must not stop again.
     ///
     /// # Errors
     /// As [`Client::delay_syncs`].
     pub async fn fill_disk(
-        &self,
-        endpoint: &str,
-    ) -> Result<Read<v1::DisturbDiskResponse>, CallError> {
-        let request = v1::DisturbDiskRequest {
-            full: true,
-            ..v1::DisturbDiskRequest::default()
-        };
-        self.disturb_disk(endpoint, request).await
-    }
-
-    /// Like [`Client::fill_disk`], but the node pauses for `time`, 15 minutes at most, and then
-    /// resumes by itself.
-    ///
-    /// # Errors
-    /// As [`Client::delay_syncs`].
-    pub async fn fill_disk_for(
         &self,
         endpoint: &str,
         time: Duration,
@@ -275,16 +170,7 @@ impl Client {
         if request.full {
             journey = journey.at_most_once();
         }
-        change(journey, |link, time| {
-            let request = timed(request, time);
-            async move {
-                Ok(admin(link.channel())
-                    .disturb_disk(request)
-                    .await?
-                    .into_inner())
-            }
-        })
-        .await
+        change(journey, &request).await
     }
 
     /// Has one node hear nothing of some members, and say nothing to them, for `time` (whole milliseconds, 15 minutes at most); without members, all
@@ -302,11 +188,7 @@ impl Client {
             node_ids: node_ids.to_vec(),
             for_ms: u64::try_from(time.as_millis()).unwrap_or(u64::MAX),
         };
-        change(self.at(endpoint)?, |link, time| {
-            let request = timed(request.clone(), time);
-            async move { Ok(admin(link.channel()).cut_links(request).await?.into_inner()) }
-        })
-        .await
+        change(self.at(endpoint)?, &request).await
     }
 
     /// Forms the cluster from the topology of the node called, which is its first voter: no other one does it. Safe to repeat.
@@ -317,7 +199,7 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::BootstrapResponse>, CallError> {
-        bootstrap(self.at(endpoint)?).await
+        change(self.at(endpoint)?, &v1::BootstrapRequest {}).await
     }
 
     /// Like [`Client::bootstrap`], but follows hints to the first voter or the leader.
@@ -328,7 +210,7 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::BootstrapResponse>, CallError> {
-        bootstrap(self.to_the_leader(endpoint)?).await
+        change(self.to_the_leader(endpoint)?, &v1::BootstrapRequest {}).await
     }
 
     /// Sets the registry's time to the leader's clock. Follows leader hints.
@@ -340,14 +222,7 @@ impl Client {
         endpoint: &str,
         request: &v1::SetTimeRequest,
     ) -> Result<Read<v1::SetTimeResponse>, CallError> {
-        change(self.to_the_leader(endpoint)?, |link, time| async move {
-            let mut client = ClusterTimeClient::new(link.channel());
-            Ok(client
-                .set_time(timed(request.clone(), time))
-                .await?
-                .into_inner())
-        })
-        .await
+        change(self.to_the_leader(endpoint)?, request).await
     }
 
     /// Moves leadership to a voter, 0 meaning the best caught-up one. Starts at this endpoint, goes on to the others and follows leader hints.
@@ -369,7 +244,7 @@ impl Client {
             to_node_id,
             stay_for_ms: 0,
         };
-        transfer(journey, request).await
+        change(journey, &request).await
     }
 
     /// Moves leadership to a voter that does not have it, and keeps it there for `time` (whole milliseconds, a day at most), whatever site is preferred.
@@ -387,7 +262,7 @@ impl Client {
             to_node_id,
             stay_for_ms: u64::try_from(time.as_millis()).unwrap_or(u64::MAX),
         };
-        transfer(self.to_the_leader(endpoint)?, request).await
+        change(self.to_the_leader(endpoint)?, &request).await
     }
 
     /// Changes the membership, or judges the change only. Starts at this endpoint, goes on to the others and follows leader hints. Asking for what
@@ -402,20 +277,10 @@ impl Client {
         request: v1::ChangeMembersRequest,
     ) -> Result<Read<v1::ChangeMembersResponse>, CallError> {
         let journey = self.to_the_leader(endpoint)?;
-        let judges_only = request.dry_run;
-        let attempt = |link: Link, time| {
-            let request = timed(request.clone(), time);
-            async move {
-                Ok(admin(link.channel())
-                    .change_members(request)
-                    .await?
-                    .into_inner())
-            }
-        };
-        if judges_only {
-            read(journey, attempt).await
+        if request.dry_run {
+            read(journey, &request).await
         } else {
-            change(journey, attempt).await
+            change(journey, &request).await
         }
     }
 
@@ -429,14 +294,7 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::StartDigestResponse>, CallError> {
-        change(self.to_the_leader(endpoint)?, |link, time| async move {
-            let request = timed(v1::StartDigestRequest {}, time);
-            Ok(admin(link.channel())
-                .start_digest(request)
-                .await?
-                .into_inner())
-        })
-        .await
+        change(self.to_the_leader(endpoint)?, &v1::StartDigestRequest {}).await
     }
 
     /// Returns the cluster's feature level and what each member supports. Follows leader hints.
@@ -447,12 +305,7 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<Read<v1::UpgradeStatusResponse>, CallError> {
-        read(self.to_the_leader(endpoint)?, |link, time| async move {
-            let request = timed(v1::UpgradeStatusRequest {}, time);
-            let mut client = ClusterUpgradeClient::new(link.channel());
-            Ok(client.upgrade_status(request).await?.into_inner())
-        })
-        .await
+        read(self.to_the_leader(endpoint)?, &v1::UpgradeStatusRequest {}).await
     }
 
     /// Starts or continues the migration to the latest feature level. Repeat the call until the
@@ -465,12 +318,7 @@ impl Client {
         endpoint: &str,
         request: &v1::FinalizeUpgradeRequest,
     ) -> Result<Read<v1::UpgradeProgress>, CallError> {
-        change(self.to_the_leader(endpoint)?, |link, time| async move {
-            let request = timed(request.clone(), time);
-            let mut client = ClusterUpgradeClient::new(link.channel());
-            Ok(client.finalize_upgrade(request).await?.into_inner())
-        })
-        .await
+        change(self.to_the_leader(endpoint)?, request).await
     }
 
     fn question(&self, endpoint: &str) -> Result<Journey<'_>, CallError> {
@@ -496,43 +344,46 @@ impl Client {
     }
 }
 
-async fn bootstrap(journey: Journey<'_>) -> Result<Read<v1::BootstrapResponse>, CallError> {
-    change(journey, |link, time| async move {
-        let request = timed(v1::BootstrapRequest {}, time);
-        Ok(admin(link.channel()).bootstrap(request).await?.into_inner())
-    })
-    .await
-}
-
-async fn transfer(
+async fn read<R: Administration>(
     journey: Journey<'_>,
-    request: v1::TransferLeaderRequest,
-) -> Result<Read<v1::TransferLeaderResponse>, CallError> {
-    change(journey, |link, time| async move {
-        let request = timed(request, time);
-        Ok(admin(link.channel())
-            .transfer_leader(request)
-            .await?
-            .into_inner())
-    })
-    .await
+    request: &R,
+) -> Result<Read<R::Response>, CallError> {
+    let reply = send(journey, request.to_call(), IfLost::Unavailable).await?;
+    typed(reply, |_| None, IfLost::Unavailable)
 }
 
-/// Runs a call that changes the cluster to its end.
-async fn change<T, F, Fut>(mut journey: Journey<'_>, attempt: F) -> Result<Read<T>, CallError>
-where
-    F: FnMut(Link, Duration) -> Fut,
-    Fut: Future<Output = Result<T, Status>>,
-{
-    let answer = journey.run(attempt).await;
-    let stats = journey.stats();
-    match answer {
-        Ok(answer) => Ok(Read { answer, stats }),
-        Err(end) => Err(change_error(end, journey.maybe_applied(), stats)),
-    }
+async fn change<R: Administration>(
+    journey: Journey<'_>,
+    request: &R,
+) -> Result<Read<R::Response>, CallError> {
+    let reply = send(journey, request.to_call(), IfLost::ChangeUnknown).await?;
+    typed(reply, |_| None, IfLost::ChangeUnknown)
 }
 
-/// The administration service on a connection.
-fn admin(channel: Channel) -> ClusterAdminClient<Channel> {
-    ClusterAdminClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
+/// The request of an operation in the table's `administration` part.
+trait Administration {
+    type Response: Message + Default;
+
+    fn to_call(&self) -> Call;
 }
+
+macro_rules! implement {
+    (routed $routed:tt administration { $($service:ident { $(
+        $name:ident($request:ident) -> $response:ident
+            = $handler:ident in $($module:ident)::+: $access:ident, $effect:ident;
+    )+ })+ }) => {$($(
+        impl Administration for v1::$request {
+            type Response = v1::$response;
+
+            fn to_call(&self) -> Call {
+                Call {
+                    path: concat!("/banyan.v1.", stringify!($service), "/", stringify!($name)),
+                    message: self.encode_to_vec().into(),
+                    streamed: None,
+                }
+            }
+        }
+    )+)+};
+}
+
+banyan_wire::operations!(implement);

@@ -25,6 +25,7 @@ mod channels;
 mod classify;
 mod client;
 mod context;
+mod erased;
 mod error;
 mod https;
 mod key;

@@ -3,17 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_wire::bounded::BoundedCodec;
 use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
+use futures::future::BoxFuture;
+use prost::bytes::Bytes;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status};
 
 use crate::boxed;
 use crate::channels::Channel;
+use crate::erased::{BytesCodec, Call, Reply, decode};
 use crate::streams::CallStream;
 
 /// Answers larger than this are refused by the client. A history of 1000 versions fits.
@@ -53,22 +55,40 @@ impl Link {
         request: R,
         time: Duration,
     ) -> Result<R::Response, Status> {
-        // Boxed, so that calls on the stream do not carry tonic's 20 KiB future.
-        Box::pin(async {
-            let (path, codec) = (PathAndQuery::from_static(R::PATH), BoundedCodec::default());
-            let mut client = boxed::ready(self.channel()).await?;
-            let mut request = timed(request, time);
-            if transfers::is_transfer(R::PATH)
-                && let Some(time) = request.metadata_mut().remove("grpc-timeout")
-            {
-                request
-                    .metadata_mut()
-                    .insert(transfers::TIMEOUT_HEADER, time);
-            }
-            let response = client.unary(request, path, codec).await?;
-            Ok(response.into_inner())
+        let message = Bytes::from(request.encode_to_vec());
+        decode(self.exchange(R::PATH, message, time).await?)
+    }
+
+    /// [`Link::call`] or [`Link::unary`] for any operation.
+    pub(crate) async fn send(self, call: &Call, time: Duration) -> Result<Reply, Status> {
+        if let (Some(stream), Some(method)) = (&self.stream, &call.streamed) {
+            let answer = stream.call_boxed(method.clone(), time).await?;
+            return Ok(Reply::Streamed(answer));
+        }
+        let bytes = self.exchange(call.path, call.message.clone(), time).await?;
+        Ok(Reply::Encoded(bytes))
+    }
+
+    /// Boxed, so that calls on the stream do not carry tonic's 20 KiB future.
+    fn exchange(
+        &self,
+        path: &'static str,
+        message: Bytes,
+        time: Duration,
+    ) -> BoxFuture<'static, Result<Bytes, Status>> {
+        let mut request = timed(message, time);
+        if transfers::is_transfer(path)
+            && let Some(time) = request.metadata_mut().remove("grpc-timeout")
+        {
+            request
+                .metadata_mut()
+                .insert(transfers::TIMEOUT_HEADER, time);
+        }
+        let (channel, path) = (self.channel(), PathAndQuery::from_static(path));
+        Box::pin(async move {
+            let mut client = boxed::ready(channel).await?;
+            Ok(client.unary(request, path, BytesCodec).await?.into_inner())
         })
-        .await
     }
 
     pub(crate) async fn submit(
@@ -104,7 +124,7 @@ impl Link {
 }
 
 /// A request that tells the node how long the client waits.
-pub(crate) fn timed<T>(message: T, time: Duration) -> Request<T> {
+fn timed<T>(message: T, time: Duration) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(time);
     request

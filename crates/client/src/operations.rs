@@ -4,8 +4,9 @@ use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1;
 use futures::future::{BoxFuture, FutureExt as _};
+use prost::bytes::Bytes;
 
-use crate::reads::read;
+use crate::erased::{Call, IfLost, Reply, send, typed};
 use crate::{CallError, Client, Read, SubmitOptions};
 
 /// The table's `client` column.
@@ -45,7 +46,7 @@ macro_rules! methods {
             request: v1::$request,
         ) -> BoxFuture<'a, Result<Read<v1::$response>, CallError>> {
             let at_leader = stringify!($route).starts_with("leader");
-            self.call(endpoint, request, at_leader, Sending::$sending).boxed()
+            self.call(endpoint, request, at_leader, Sending::$sending)
         }
     };
 }
@@ -53,36 +54,49 @@ macro_rules! methods {
 banyan_wire::operations!(methods);
 
 impl Client {
-    async fn call<R: Rpc>(
-        &self,
-        endpoint: Option<&str>,
+    /// The only code that is compiled for each operation.
+    fn call<'a, R: Rpc>(
+        &'a self,
+        endpoint: Option<&'a str>,
         request: R,
         at_leader: bool,
         sending: Sending,
-    ) -> Result<Read<R::Response>, CallError> {
-        let mut journey = match endpoint {
-            // Another node would answer from its own outbox, hiding the caller's items.
-            None if R::PATH.contains("Outbox") => self.read_journey(Some(self.outbox_node()))?,
-            None if at_leader => self.write_journey(&SubmitOptions::default())?,
-            _ => self.read_journey(endpoint)?,
+    ) -> BoxFuture<'a, Result<Read<R::Response>, CallError>> {
+        let call = Call {
+            path: R::PATH,
+            message: Bytes::from(request.encode_to_vec()),
+            streamed: (sending == Sending::Stream).then(|| request.into_method()),
         };
-        if transfers::is_transfer(R::PATH) {
-            journey = journey.for_transfer();
-        } else if sending == Sending::Slow {
-            journey = journey.without_try_timeout();
-        } else if sending == Sending::Unary {
-            // Requests with images can queue for longer than the try timeout.
-            journey = journey.with_growing_try_timeout();
-        }
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move {
-                match sending {
-                    Sending::Stream => link.call(request, time).await,
-                    Sending::Unary | Sending::Slow => link.unary(request, time).await,
+        self.route(endpoint, call, at_leader, sending)
+            .map(|reply| typed(reply?, R::response, IfLost::Unavailable))
+            .boxed()
+    }
+
+    fn route<'a>(
+        &'a self,
+        endpoint: Option<&'a str>,
+        call: Call,
+        at_leader: bool,
+        sending: Sending,
+    ) -> BoxFuture<'a, Result<Read<Reply>, CallError>> {
+        Box::pin(async move {
+            let mut journey = match endpoint {
+                // Another node would answer from its own outbox, hiding the caller's items.
+                None if call.path.contains("Outbox") => {
+                    self.read_journey(Some(self.outbox_node()))?
                 }
+                None if at_leader => self.write_journey(&SubmitOptions::default())?,
+                _ => self.read_journey(endpoint)?,
+            };
+            if transfers::is_transfer(call.path) {
+                journey = journey.for_transfer();
+            } else if sending == Sending::Slow {
+                journey = journey.without_try_timeout();
+            } else if sending == Sending::Unary {
+                // Requests with images can queue for longer than the try timeout.
+                journey = journey.with_growing_try_timeout();
             }
+            send(journey, call, IfLost::Unavailable).await
         })
-        .await
     }
 }

@@ -65,12 +65,15 @@ impl Client {
     ) -> BoxFuture<'a, Result<Read<Box<v1::GetPersonResponse>>, CallError>> {
         Box::pin(async move {
             let attempt = move |link: Link, time| link.get_person(request, time);
-            let journey = self.read_journey(endpoint)?;
-            read(journey, attempt).await
+            let mut journey = self.read_journey(endpoint)?;
+            let answer = step(&mut journey, attempt).await?;
+            let stats = journey.stats();
+            Ok(Read { answer, stats })
         })
     }
 
-    /// Up to 1,000 persons by number, from the home endpoints first. One answer for each number, in their order.
+    /// Up to 1,000 persons by number, from `endpoint` or else the home endpoints first. One answer
+    /// for each number, in their order.
     ///
     /// All are of one snapshot, unless the records are so large that no one answer holds them: the rest is then asked for again, within
     /// the same deadline, and is not older. `as_of` is that of the first answer.
@@ -79,30 +82,10 @@ impl Client {
     /// [`CallError`], never [`CallError::OutcomeUnknown`].
     pub async fn get_persons(
         &self,
-        request: v1::GetPersonsRequest,
-    ) -> Result<Read<v1::GetPersonsResponse>, CallError> {
-        let journey = self.read_journey(None)?;
-        self.get_persons_on(journey, request).await
-    }
-
-    /// [`Client::get_persons`], from this endpoint only.
-    ///
-    /// # Errors
-    /// As [`Client::get_persons`], and [`CallError::UnknownEndpoint`].
-    pub async fn get_persons_from(
-        &self,
-        endpoint: &str,
-        request: v1::GetPersonsRequest,
-    ) -> Result<Read<v1::GetPersonsResponse>, CallError> {
-        let journey = self.read_journey(Some(endpoint))?;
-        self.get_persons_on(journey, request).await
-    }
-
-    async fn get_persons_on(
-        &self,
-        mut journey: Journey<'_>,
+        endpoint: Option<&str>,
         mut request: v1::GetPersonsRequest,
     ) -> Result<Read<v1::GetPersonsResponse>, CallError> {
+        let mut journey = self.read_journey(endpoint)?;
         let mut whole: Option<v1::GetPersonsResponse> = None;
         loop {
             let part = step(&mut journey, |link, time| {
@@ -130,112 +113,20 @@ impl Client {
         }
     }
 
-    /// Persons by number, name and birth date, from the home endpoints first.
-    ///
-    /// # Errors
-    /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn find_persons(
-        &self,
-        request: v1::FindPersonsRequest,
-    ) -> Result<Read<v1::FindPersonsResponse>, CallError> {
-        let journey = self.read_journey(None)?;
-        self.find_persons_on(journey, request).await
-    }
-
-    /// Persons by number, name and birth date, from this endpoint only.
-    ///
-    /// # Errors
-    /// As [`Client::find_persons`], and [`CallError::UnknownEndpoint`].
-    pub async fn find_persons_from(
-        &self,
-        endpoint: &str,
-        request: v1::FindPersonsRequest,
-    ) -> Result<Read<v1::FindPersonsResponse>, CallError> {
-        let journey = self.read_journey(Some(endpoint))?;
-        self.find_persons_on(journey, request).await
-    }
-
-    async fn find_persons_on(
-        &self,
-        journey: Journey<'_>,
-        request: v1::FindPersonsRequest,
-    ) -> Result<Read<v1::FindPersonsResponse>, CallError> {
-        read(journey, |link, time| {
-            let request = request.clone();
-            async move { link.call(request, time).await }
-        })
-        .await
-    }
-
-    /// Another name for [`Client::get_residence`].
-    ///
-    /// # Errors
-    /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn residence(
-        &self,
-        endpoint: Option<&str>,
-        request: v1::GetResidenceRequest,
-    ) -> Result<Read<v1::GetResidenceResponse>, CallError> {
-        self.get_residence(endpoint, request).await
-    }
-
-    /// Another name for [`Client::get_units`].
-    ///
-    /// # Errors
-    /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn units(
-        &self,
-        endpoint: Option<&str>,
-        request: v1::GetUnitsRequest,
-    ) -> Result<Read<v1::GetUnitsResponse>, CallError> {
-        self.get_units(endpoint, request).await
-    }
-
-    /// Another name for [`Client::list_reforms`].
-    ///
-    /// # Errors
-    /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn reforms(
-        &self,
-        endpoint: Option<&str>,
-        request: v1::ListReformsRequest,
-    ) -> Result<Read<v1::ListReformsResponse>, CallError> {
-        self.list_reforms(endpoint, request).await
-    }
-
-    /// All versions of a person's record, oldest first, from the home endpoints first. Asks for page after page, `limit` versions at
-    /// a time, within one deadline. `as_of` is that of the last page: a history only grows, so that the whole is as of then.
+    /// All versions of a person's record, oldest first, from `endpoint` or else the home endpoints
+    /// first. Asks for page after page, `limit` versions at a time, within one deadline. `as_of` is
+    /// that of the last page: a history only grows, so that the whole is as of then.
     ///
     /// The consistency asked for holds for the first page; the others are not older.
     ///
     /// # Errors
     /// [`CallError`], never [`CallError::OutcomeUnknown`].
-    pub async fn history(
+    pub async fn get_history(
         &self,
-        request: v1::GetHistoryRequest,
-    ) -> Result<Read<v1::GetHistoryResponse>, CallError> {
-        let journey = self.read_journey(None)?;
-        self.history_on(journey, request).await
-    }
-
-    /// [`Client::history`], from this endpoint only.
-    ///
-    /// # Errors
-    /// As [`Client::history`], and [`CallError::UnknownEndpoint`].
-    pub async fn history_from(
-        &self,
-        endpoint: &str,
-        request: v1::GetHistoryRequest,
-    ) -> Result<Read<v1::GetHistoryResponse>, CallError> {
-        let journey = self.read_journey(Some(endpoint))?;
-        self.history_on(journey, request).await
-    }
-
-    async fn history_on(
-        &self,
-        mut journey: Journey<'_>,
+        endpoint: Option<&str>,
         mut request: v1::GetHistoryRequest,
     ) -> Result<Read<v1::GetHistoryResponse>, CallError> {
+        let mut journey = self.read_journey(endpoint)?;
         let (mut versions, mut reversible) = (Vec::new(), Vec::new());
         loop {
             let mut page = step(&mut journey, |link, time| {
@@ -292,20 +183,6 @@ fn not_older(as_of: Option<&v1::AsOf>) -> Option<v1::Consistency> {
         level: Some(level),
         forward: false,
     })
-}
-
-/// Runs a call without effect to its end.
-pub(crate) async fn read<T, F, Fut>(
-    mut journey: Journey<'_>,
-    attempt: F,
-) -> Result<Read<T>, CallError>
-where
-    F: FnMut(Link, Duration) -> Fut,
-    Fut: Future<Output = Result<T, Status>>,
-{
-    let answer = step(&mut journey, attempt).await?;
-    let stats = journey.stats();
-    Ok(Read { answer, stats })
 }
 
 /// One answer of a call that may need several: the next one is asked for where this one came from.

@@ -32,20 +32,11 @@ enum Stage {
 }
 
 impl Client {
-    /// A scan of everyone of a scope, from the home endpoints first. Nothing is asked before [`Scan::next`]. `request`
-    /// is that of the first page.
+    /// A scan of everyone of a scope, from `endpoint` or else the home endpoints first. Nothing is
+    /// asked before [`Scan::next`]. `request` is that of the first page.
     #[must_use]
-    pub fn scan_persons(&self, request: v1::ScanPersonsRequest) -> Scan {
-        self.scan(None, request)
-    }
-
-    /// [`Client::scan_persons`], from this endpoint only.
-    #[must_use]
-    pub fn scan_persons_from(&self, endpoint: &str, request: v1::ScanPersonsRequest) -> Scan {
-        self.scan(Some(endpoint.to_owned()), request)
-    }
-
-    fn scan(&self, endpoint: Option<String>, request: v1::ScanPersonsRequest) -> Scan {
+    pub fn scan_persons(&self, endpoint: Option<&str>, request: v1::ScanPersonsRequest) -> Scan {
+        let endpoint = endpoint.map(str::to_owned);
         Scan {
             client: self.clone(),
             stage: Stage::First { endpoint, request },

@@ -317,7 +317,7 @@ async fn verify(
     for node in nodes {
         operator.start_verification(node).await.map_err(called)?;
         let status = wait_for::condition("the verification", STEP_WITHIN, async || match operator
-            .verification(node)
+            .get_verification(node)
             .await
         {
             Ok(read) if !read.answer.running => Ok(read.answer),

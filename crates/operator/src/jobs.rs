@@ -22,7 +22,7 @@ pub async fn run(
     job: &v1::RunJobRequest,
 ) -> Result<v1::Job, String> {
     let (name, began) = (job.name.as_str(), Instant::now());
-    let started = Box::pin(operator.run_job_with(node, job)).await;
+    let started = Box::pin(operator.run_job(node, job)).await;
     let (request, mut heard) = (
         started.map_err(|it| reason(&it))?.answer.request,
         Instant::now(),

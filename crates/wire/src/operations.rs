@@ -55,7 +55,7 @@ macro_rules! operations {
                 /// Finds persons by number, name and birth date.
                 FindPersons(FindPersonsRequest) -> FindPersonsResponse
                     = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,
-                    "/persons/find", custom, pin, "record", any;
+                    "/persons/find", stream, pin, "record", any;
                 /// Returns the versions of a person's record, oldest first.
                 GetHistory(GetHistoryRequest) -> GetHistoryResponse
                     = get_history in persons::lookup: READ_HISTORY, Reads, read, personal,

@@ -124,11 +124,14 @@ impl Offices {
     }
 
     async fn list_residents(&mut self) -> Result<()> {
-        let mut scan = self.province.scan_persons(v1::ScanPersonsRequest {
-            unit: PROVINCE.into(),
-            page_size: 1_000,
-            ..Default::default()
-        });
+        let mut scan = self.province.scan_persons(
+            None,
+            v1::ScanPersonsRequest {
+                unit: PROVINCE.into(),
+                page_size: 1_000,
+                ..Default::default()
+            },
+        );
         while let Some(page) = scan.next().await? {
             for person in page.answer.persons {
                 self.add(person);

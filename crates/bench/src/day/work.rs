@@ -222,7 +222,7 @@ impl Registrar {
     async fn search(&self, person: &Resident, kind: &str) -> Result<()> {
         let found = self
             .client
-            .find_persons(search::query(kind, &person.name_and_birth))
+            .find_persons(None, search::query(kind, &person.name_and_birth))
             .await?
             .answer;
         ensure!(found.more || found.persons.iter().any(|it| it.pin == person.pin));

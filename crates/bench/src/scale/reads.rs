@@ -108,7 +108,7 @@ impl Target for Searches {
     }
 
     async fn call(&self, _slot: usize, request: Self::Request) -> Result<u64, Failure> {
-        let found = self.client.find_persons(request).await;
+        let found = self.client.find_persons(None, request).await;
         if found
             .map_err(|error| error.to_string())?
             .answer

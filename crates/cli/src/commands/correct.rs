@@ -82,10 +82,10 @@ async fn read(session: &Session, pin: &str, correct: &Correct) -> Result<v1::Per
         purpose: "correction".to_owned(),
         ..v1::GetHistoryRequest::default()
     };
-    let history = match &session.node {
-        Some(node) => session.client.history_from(node, request).await?,
-        None => session.client.history(request).await?,
-    };
+    let history = session
+        .client
+        .get_history(session.node.as_deref(), request)
+        .await?;
     let mut versions = history.answer.versions.into_iter();
     let read = versions.find(|one| one.version == version).ok_or_else(|| {
         let text = "no person has this number, or the record has no such version yet";

@@ -81,10 +81,9 @@ pub(super) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         ..Default::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let mut scan = match &session.node {
-        Some(node) => session.client.scan_persons_from(node, request.clone()),
-        None => session.client.scan_persons(request.clone()),
-    };
+    let mut scan = session
+        .client
+        .scan_persons(session.node.as_deref(), request.clone());
     let cannot =
         |error: io::Error| Failure::new(Exit::Fault, format!("cannot write {name}: {error}"));
     let folder = export.file.parent().unwrap_or(Path::new("."));

@@ -83,10 +83,10 @@ pub(super) async fn run(global: &Global, arguments: Find) -> Result<Exit, Failur
         page: 0,
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let read = match &session.node {
-        Some(node) => session.client.find_persons_from(node, request).await?,
-        None => session.client.find_persons(request).await?,
-    };
+    let read = session
+        .client
+        .find_persons(session.node.as_deref(), request)
+        .await?;
     let answer = read.answer;
     if answer.persons.is_empty() {
         let message = format!(

@@ -231,10 +231,10 @@ async fn get_many(global: &Global, read: Read, pins: Vec<String>) -> Result<Exit
         purpose: read.here.purpose,
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let read = match &session.node {
-        Some(node) => session.client.get_persons_from(node, request).await?,
-        None => session.client.get_persons(request).await?,
-    };
+    let read = session
+        .client
+        .get_persons(session.node.as_deref(), request)
+        .await?;
     let answer = read.answer;
     let found: Vec<v1::PersonVersion> = answer
         .answers
@@ -282,10 +282,10 @@ async fn history(global: &Global, arguments: History) -> Result<Exit, Failure> {
         ..v1::GetHistoryRequest::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let read = match &session.node {
-        Some(node) => session.client.history_from(node, request).await?,
-        None => session.client.history(request).await?,
-    };
+    let read = session
+        .client
+        .get_history(session.node.as_deref(), request)
+        .await?;
     let answer = read.answer;
     if answer.versions.is_empty() {
         return Err(not_found(
@@ -375,10 +375,9 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         ..v1::ScanPersonsRequest::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let mut scan = match &session.node {
-        Some(node) => session.client.scan_persons_from(node, request),
-        None => session.client.scan_persons(request),
-    };
+    let mut scan = session
+        .client
+        .scan_persons(session.node.as_deref(), request);
     let output = global.output();
     let mut count = 0;
     let mut as_of = None;

@@ -109,7 +109,11 @@ async fn get(global: &Global, get: Get) -> Result<Exit, Failure> {
     };
     let session = Session::open(global, Usual::Nobody)?;
     let endpoint = session.node.as_deref();
-    let answer = session.client.residence(endpoint, request).await?.answer;
+    let answer = session
+        .client
+        .get_residence(endpoint, request)
+        .await?
+        .answer;
     let Some(residence) = &answer.residence else {
         return Err(get.past.nobody(answer.as_of.as_ref()));
     };
@@ -156,10 +160,9 @@ async fn due(global: &Global, due: Due) -> Result<Exit, Failure> {
         ..v1::ScanPersonsRequest::default()
     };
     let session = Session::open(global, Usual::Nobody)?;
-    let mut scan = match &session.node {
-        Some(node) => session.client.scan_persons_from(node, request),
-        None => session.client.scan_persons(request),
-    };
+    let mut scan = session
+        .client
+        .scan_persons(session.node.as_deref(), request);
     let output = global.output();
     let (mut count, mut as_of) = (0, None);
     while let Some(page) = scan.next().await? {

@@ -117,10 +117,10 @@ impl Revert {
             ..Default::default()
         };
         let session = Session::open(global, Usual::Nobody)?;
-        let history = match &session.node {
-            Some(node) => session.client.history_from(node, request).await?,
-            None => session.client.history(request).await?,
-        };
+        let history = session
+            .client
+            .get_history(session.node.as_deref(), request)
+            .await?;
         Ok(history.answer.versions)
     }
 }

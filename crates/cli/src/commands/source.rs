@@ -11,7 +11,7 @@ impl Source for Session {
     type Error = Failure;
 
     async fn units(&self, request: v1::GetUnitsRequest) -> Result<v1::GetUnitsResponse, Failure> {
-        let read = self.client.units(self.node.as_deref(), request);
+        let read = self.client.get_units(self.node.as_deref(), request);
         Ok(read.await?.answer)
     }
 
@@ -19,7 +19,7 @@ impl Source for Session {
         &self,
         request: v1::GetResidenceRequest,
     ) -> Result<v1::GetResidenceResponse, Failure> {
-        let read = self.client.residence(self.node.as_deref(), request);
+        let read = self.client.get_residence(self.node.as_deref(), request);
         Ok(read.await?.answer)
     }
 
@@ -27,10 +27,7 @@ impl Source for Session {
         &self,
         request: v1::GetHistoryRequest,
     ) -> Result<Option<v1::GetHistoryResponse>, Failure> {
-        let read = match &self.node {
-            Some(node) => self.client.history_from(node, request).await,
-            None => self.client.history(request).await,
-        };
+        let read = self.client.get_history(self.node.as_deref(), request).await;
         match read.map_err(Failure::from) {
             Err(failure) if failure.exit == Exit::Denied => Ok(None),
             read => Ok(Some(read?.answer)),

@@ -163,7 +163,7 @@ async fn get(global: &Global, units: Vec<String>, on: On, parts: bool) -> Result
     let session = Session::open(global, Usual::Nobody)?;
     let answer = session
         .client
-        .units(session.node.as_deref(), request)
+        .get_units(session.node.as_deref(), request)
         .await?;
     let answer = answer.answer;
     let mut found = answer.units;
@@ -213,7 +213,11 @@ async fn reforms(global: &Global, arguments: Reforms) -> Result<Exit, Failure> {
     let mut reforms = Vec::new();
     let as_of = loop {
         let node = session.node.as_deref();
-        let page = session.client.reforms(node, request.clone()).await?.answer;
+        let page = session
+            .client
+            .list_reforms(node, request.clone())
+            .await?
+            .answer;
         let last = page.reforms.last().map(|reform| reform.number);
         reforms.extend(page.reforms.into_iter().map(Reform::of));
         match last {

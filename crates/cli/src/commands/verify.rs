@@ -48,7 +48,7 @@ pub(crate) async fn run(global: &Global, _: &Verify) -> Result<Exit, Failure> {
     let mut bar = CountBar::new(status.persons, "persons", global.output().json);
     while status.running {
         tokio::time::sleep(ASKED_EVERY).await;
-        status = session.client.verification(node).await?.answer;
+        status = session.client.get_verification(node).await?.answer;
         bar.update(status.persons_seen);
     }
     bar.clear();

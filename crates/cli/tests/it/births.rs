@@ -37,7 +37,12 @@ async fn a_birth_is_the_same_record_through_every_front_end() {
         }),
         ..Default::default()
     };
-    let page = centre.scan_persons(request).next().await.unwrap().unwrap();
+    let page = centre
+        .scan_persons(None, request)
+        .next()
+        .await
+        .unwrap()
+        .unwrap();
     let records = page.answer.persons.iter().map(|it| json!(Person::of(it)));
     let records = Vec::from_iter(records.map(|it| it["data"].clone()));
     assert_eq!(records.len(), 4);

@@ -24,10 +24,13 @@ async fn reads_go_home_first() {
         .unwrap();
     assert_eq!(read.stats.endpoint, "nghe-an-1");
     client
-        .find_persons(FindPersonsRequest::default())
+        .find_persons(None, FindPersonsRequest::default())
         .await
         .unwrap();
-    client.history(GetHistoryRequest::default()).await.unwrap();
+    client
+        .get_history(None, GetHistoryRequest::default())
+        .await
+        .unwrap();
     assert_eq!((home.seen().len(), centre.seen().len()), (3, 0));
 }
 
@@ -72,7 +75,10 @@ async fn a_history_is_read_page_by_page_and_no_page_is_older_than_the_one_before
     for (count, calls) in [(0, 1), (7, 1), (10, 1), (11, 2), (40, 4), (55, 6)] {
         let node = Node::start(&authority, "central-1", move |_, _| Reply::Versions(count)).await;
         let client = client(&authority, &[&node]);
-        let read = client.history(GetHistoryRequest::default()).await.unwrap();
+        let read = client
+            .get_history(None, GetHistoryRequest::default())
+            .await
+            .unwrap();
         let versions: Vec<u32> = read.answer.versions.iter().map(|one| one.version).collect();
         assert_eq!(versions, (1..=count).collect::<Vec<_>>());
         assert!(!read.answer.more);
@@ -92,7 +98,7 @@ async fn persons_past_the_room_of_one_answer_are_asked_for_again_and_not_older()
             ..Default::default()
         };
         let read = client(&authority, &[&node])
-            .get_persons(request)
+            .get_persons(None, request)
             .await
             .unwrap();
         let answers = read.answer.answers.into_iter();
@@ -117,7 +123,7 @@ async fn a_node_that_answers_to_no_number_is_not_asked_for_ever() {
         ..Default::default()
     };
     let read = client(&authority, &[&node])
-        .get_persons(request)
+        .get_persons(None, request)
         .await
         .unwrap();
     assert!(read.answer.answers.is_empty() && read.answer.more);
@@ -142,7 +148,7 @@ async fn a_scan_stays_at_the_node_of_its_first_page_and_asks_again_for_a_page_th
         _ => Reply::Pages(4),
     })
     .await;
-    let mut scan = client(&authority, &[&other, &home]).scan_persons(nghe_an());
+    let mut scan = client(&authority, &[&other, &home]).scan_persons(None, nghe_an());
     let mut found = Vec::new();
     while let Some(page) = scan.next().await.unwrap() {
         assert_eq!(page.stats.endpoint, "nghe-an-1");
@@ -161,7 +167,7 @@ async fn a_scan_that_its_node_no_longer_holds_is_refused_at_once() {
         _ => Reply::fail(ErrorDetail::new(Code::CursorExpired, "no such scan")),
     })
     .await;
-    let mut scan = client(&authority, &[&node]).scan_persons_from("central-1", nghe_an());
+    let mut scan = client(&authority, &[&node]).scan_persons(Some("central-1"), nghe_an());
     scan.next().await.unwrap();
     let error = scan.next().await.unwrap_err();
     let CallError::Refused { detail, .. } = &error else {
@@ -186,7 +192,10 @@ async fn a_history_goes_on_at_another_node_when_one_stops_in_between() {
     })
     .await;
     let client = client(&authority, &[&stopping, &other]);
-    let read = client.history(GetHistoryRequest::default()).await.unwrap();
+    let read = client
+        .get_history(None, GetHistoryRequest::default())
+        .await
+        .unwrap();
     assert_eq!(read.answer.versions.len(), 25);
     assert_eq!(read.stats.endpoint, "recovery-1");
 }

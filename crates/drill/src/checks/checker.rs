@@ -339,7 +339,7 @@ async fn read_history(
             purpose: "drill: read back".to_owned(),
             ..v1::GetHistoryRequest::default()
         };
-        match reader.history_from(node, request).await {
+        match reader.get_history(Some(node), request).await {
             Ok(read) => return Ok(read.answer.versions),
             Err(error) => last = access::reason(&error),
         }

@@ -46,7 +46,7 @@ pub(super) async fn now(offices: &Offices, village: &Village, node: &str) -> Res
         };
         let answers = again(async || {
             let request = request.clone();
-            Box::pin(offices.centre.get_persons_from(node, request)).await
+            Box::pin(offices.centre.get_persons(Some(node), request)).await
         });
         let answers = answers.await?.answer.answers;
         if answers.is_empty() {
@@ -122,7 +122,7 @@ async fn household(
         known_at_ms,
         ..v1::GetResidenceRequest::default()
     };
-    let read = again(async || Box::pin(offices.centre.residence(None, request.clone())).await);
+    let read = again(async || Box::pin(offices.centre.get_residence(None, request.clone())).await);
     let residence = read.await?.answer.residence.unwrap_or_default();
     let visited: Vec<(u64, String, bool)> = residence
         .short_stays

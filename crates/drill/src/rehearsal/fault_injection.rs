@@ -177,7 +177,7 @@ async fn fill(
     let one = std::slice::from_ref(node);
     let leader_lost = holds_leader(cluster, one).await?;
     let from = history.now();
-    cluster.fill_disk_for(node, options.down).await?;
+    cluster.fill_disk(node, options.down).await?;
     let until = history.now();
     let operator = cluster.operator()?;
     let has_paused = async || match operator.status(node).await {

@@ -23,21 +23,14 @@ impl LocalCluster {
         })
     }
 
-    /// Has a node find no room on its disk: it stops with its next write.
+    /// Has a node find no room on its disk. It resumes by itself after a `time` above zero, and
+    /// otherwise stops with its next write.
     ///
     /// # Errors
     /// As [`LocalCluster::slow_disk`].
-    pub async fn fill_disk(&self, node: &str) -> Result<(), ClusterError> {
-        self.fill_disk_for(node, Duration::ZERO).await
-    }
-
-    /// Like [`LocalCluster::fill_disk`], but the node resumes by itself after a `time` above zero.
-    ///
-    /// # Errors
-    /// As [`LocalCluster::slow_disk`].
-    pub async fn fill_disk_for(&self, node: &str, time: Duration) -> Result<(), ClusterError> {
+    pub async fn fill_disk(&self, node: &str, time: Duration) -> Result<(), ClusterError> {
         let operator = self.operator()?;
-        match Box::pin(operator.fill_disk_for(node, time)).await {
+        match Box::pin(operator.fill_disk(node, time)).await {
             // Its end may have been sooner than its answer.
             Err(source) if !source.outcome_is_unknown() => Err(ClusterError::Disk {
                 node: node.to_owned(),

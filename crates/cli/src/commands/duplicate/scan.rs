@@ -122,10 +122,9 @@ impl Scan {
         request: v1::ScanPersonsRequest,
         records: &mut Records,
     ) -> Result<Option<v1::AsOf>, Failure> {
-        let mut scan = match &session.node {
-            Some(node) => session.client.scan_persons_from(node, request),
-            None => session.client.scan_persons(request),
-        };
+        let mut scan = session
+            .client
+            .scan_persons(session.node.as_deref(), request);
         let mut as_of = None;
         while let Some(page) = scan.next().await? {
             as_of = page.answer.as_of;

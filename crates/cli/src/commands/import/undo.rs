@@ -86,16 +86,19 @@ async fn list(
     step: UndoStep,
     shape: &mut Shape,
 ) -> Result<Vec<(String, UndoState)>, Failure> {
-    let mut scan = session.client.scan_persons(v1::ScanPersonsRequest {
-        import_id: shape.import_id.clone(),
-        page_size: 1_000,
-        consistency: Some(v1::Consistency {
-            level: Some(v1::consistency::Level::Linearizable(v1::Linearizable {})),
-            forward: false,
-        }),
-        purpose: "undo of an import".to_owned(),
-        ..Default::default()
-    });
+    let mut scan = session.client.scan_persons(
+        None,
+        v1::ScanPersonsRequest {
+            import_id: shape.import_id.clone(),
+            page_size: 1_000,
+            consistency: Some(v1::Consistency {
+                level: Some(v1::consistency::Level::Linearizable(v1::Linearizable {})),
+                forward: false,
+            }),
+            purpose: "undo of an import".to_owned(),
+            ..Default::default()
+        },
+    );
     let mut open = Vec::new();
     while let Some(page) = scan.next().await? {
         shape.records += page.answer.persons.len();

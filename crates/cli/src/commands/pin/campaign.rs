@@ -92,10 +92,9 @@ impl Waiting {
             purpose: "campaign".to_owned(),
             ..v1::ScanPersonsRequest::default()
         };
-        let mut scan = match &session.node {
-            Some(node) => session.client.scan_persons_from(node, request),
-            None => session.client.scan_persons(request),
-        };
+        let mut scan = session
+            .client
+            .scan_persons(session.node.as_deref(), request);
         let mut waiting = Self::default();
         while waiting.ready.len() + waiting.misplaced.len() < most {
             let Some(page) = scan.next().await? else {
