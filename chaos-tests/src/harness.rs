@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use banyan_client::Client;
 use banyan_drill::checks::checker::{Headcount, Violation};
 use banyan_drill::checks::post_run::{self, Settled};
 use banyan_drill::cluster::{self, LocalCluster, PortPolicy};
@@ -155,7 +154,7 @@ pub struct Importing {
     stop: Arc<AtomicBool>,
     task: JoinHandle<Result<import::Progress, import::ImportError>>,
     file: PathBuf,
-    clients: Vec<Client>,
+    clients: Vec<import::Taker>,
 }
 
 /// Rows between two pauses of an import that is to last as long as a test's faults.
@@ -178,7 +177,7 @@ impl Importing {
         let file = cluster.layout().directory.join("population.csv");
         population::write(&file, citizens, seed)?;
         let stop = Arc::new(AtomicBool::new(false));
-        let clients = vec![cluster.client(&cluster.centre_name())?];
+        let clients = vec![import::Taker::from(cluster.client(&cluster.centre_name())?)];
         let rows = population::rows(&file)?;
         let (stopped, sending) = (Arc::clone(&stop), clients.clone());
         #[expect(clippy::disallowed_methods, reason = "awaited in `finish`")]
@@ -187,9 +186,10 @@ impl Importing {
             let mut sum = import::Progress::default();
             while !stopped.load(Ordering::Relaxed) {
                 let some = rows.by_ref().take(ROWS_AT_A_TIME);
-                let progress = import::run(&sending, some, &IMPORT, &mut |_, _| Ok(()))
-                    .await?
-                    .progress;
+                let progress =
+                    import::run(&sending, some, &IMPORT, &mut |_, _| Ok(()), &mut |_, _| ())
+                        .await?
+                        .progress;
                 if progress.settled == 0 {
                     say("the import has reached the end of its file");
                     break;
@@ -226,9 +226,15 @@ impl Importing {
         ));
         let settled = usize::try_from(first.settled)?;
         let again = population::rows(&self.file)?.take(settled);
-        let second = import::run(&self.clients, again, &IMPORT, &mut |_, _| Ok(()))
-            .await?
-            .progress;
+        let second = import::run(
+            &self.clients,
+            again,
+            &IMPORT,
+            &mut |_, _| Ok(()),
+            &mut |_, _| (),
+        )
+        .await?
+        .progress;
         anyhow::ensure!(
             second.imported == first.imported && second.replayed == first.imported,
             "of {} imported rows {} were known when they were sent again, {} of those from the first time",

@@ -132,7 +132,7 @@ impl Agent {
         runtime.spawn(async move {
             loop {
                 tokio::time::sleep(this.settings.interval).await;
-                if let Err(error) = this.archive_round(false).await {
+                if let Err(error) = this.archive(false).await {
                     tracing::warn!(%error, "archiving failed");
                 }
             }

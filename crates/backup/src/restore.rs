@@ -75,17 +75,8 @@ struct Restore<'a> {
 }
 
 impl Repository {
-    /// As [`Repository::restore_in`], without asking the voters whether they are running.
-    pub async fn restore(
-        &self,
-        nodes: &[Destination],
-        options: &RestoreOptions,
-    ) -> Result<Restored> {
-        Box::pin(self.restore_in(&Surroundings::default(), nodes, options)).await
-    }
-
     /// Restores stopped nodes. Their data is unchanged unless everything could be read.
-    pub async fn restore_in(
+    pub async fn restore(
         &self,
         surroundings: &Surroundings,
         nodes: &[Destination],

@@ -319,12 +319,19 @@ impl<'a> Campaign<'a> {
             sample_every: 1,
             ..Default::default()
         };
-        let (clients, rows) = ([self.office.officer.clone()], population::rows(&forms)?);
-        Ok(
-            pipeline::run(&clients, rows, &importing, &mut |_, _| Ok(()))
-                .await?
-                .sample,
+        let (clients, rows) = (
+            [self.office.officer.clone().into()],
+            population::rows(&forms)?,
+        );
+        Ok(pipeline::run(
+            &clients,
+            rows,
+            &importing,
+            &mut |_, _| Ok(()),
+            &mut |_, _| (),
         )
+        .await?
+        .sample)
     }
 
     /// Finds an eligible person for each set of scans.

@@ -102,7 +102,14 @@ async fn import(directory: &Path, births: &[Command]) -> Result<f64> {
         })
     });
     let options = pipeline::Options::default();
-    let summary = pipeline::run(&[office.client], rows, &options, &mut |_, _| Ok(())).await?;
+    let summary = pipeline::run(
+        &[office.client.into()],
+        rows,
+        &options,
+        &mut |_, _| Ok(()),
+        &mut |_, _| (),
+    )
+    .await?;
     let imported = summary.progress.imported;
     ensure!(imported == births.len() as u64, "imported only {imported}");
     cluster.kill_all().await?;

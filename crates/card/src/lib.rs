@@ -33,13 +33,11 @@ pub use crypto::Unsupported;
 pub use data::{CardData, Images, PartialDate, SERIAL_MAX, Sex, TEXT_CHARS_MAX};
 pub use package::{Package, WriteError};
 pub use printer::PrinterKey;
-pub use produce::{
-    ProduceError, ProduceOptions, check_printable, produce, produce_at, produce_with,
-};
+pub use produce::{ProduceError, ProduceOptions, check_printable, produce};
 pub use signer::{Signer, SignerError};
 pub use token::Pkcs11;
 pub use trust::{Trust, TrustError};
-pub use verify::{Verified, VerifyError, verify, verify_with};
+pub use verify::{Verified, VerifyError, verify};
 
 /// For Banyan's own crates. Not covered by the compatibility promise.
 #[doc(hidden)]
@@ -51,6 +49,5 @@ pub mod internal {
     pub use crate::image::operations::{
         CROP_CENTRE, check, crop_portrait, displayable, fingerprint, portrait_rgb, prepare_portrait,
     };
-    pub use crate::produce::decode_and_produce;
     pub use crate::signer::identify_signer;
 }

@@ -81,25 +81,6 @@ impl ProduceError {
     }
 }
 
-/// Builds and signs the files of one card in memory.
-pub fn produce(data: &CardData, images: &Images, signer: &Signer) -> Result<Package, ProduceError> {
-    produce_at(data, images, signer, OffsetDateTime::now_utc())
-}
-
-/// Like [`produce`], with `now` as the signing time.
-pub fn produce_at(
-    data: &CardData,
-    images: &Images,
-    signer: &Signer,
-    now: OffsetDateTime,
-) -> Result<Package, ProduceError> {
-    let options = ProduceOptions {
-        signed_at: Some(now),
-        ..Default::default()
-    };
-    produce_with(data, images, signer, &options)
-}
-
 /// Returns the error that production would give for the texts of this card.
 pub fn check_printable(data: &CardData, options: &ProduceOptions) -> Result<(), ProduceError> {
     let data = data.normalized()?;
@@ -112,19 +93,9 @@ pub fn check_printable(data: &CardData, options: &ProduceOptions) -> Result<(), 
     .check()
 }
 
-/// Like [`produce`], with options.
-pub fn produce_with(
-    data: &CardData,
-    images: &Images,
-    signer: &Signer,
-    options: &ProduceOptions,
-) -> Result<Package, ProduceError> {
-    decode_and_produce(data, images, signer, options)
-        .unwrap_or(Err(ProduceError::Encode("the images")))
-}
-
-/// Like [`produce_with`], but tells an unavailable decoder from a fault of the card.
-pub fn decode_and_produce(
+/// Builds and signs the files of one card in memory. The inner error is a fault of the card or the
+/// signer; the outer one means that the image decoder is unavailable.
+pub fn produce(
     data: &CardData,
     images: &Images,
     signer: &Signer,

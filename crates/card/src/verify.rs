@@ -67,16 +67,11 @@ impl From<TrustError> for VerifyError {
     }
 }
 
-/// Verifies the package in `dir` against one or more trusted CSCA certificates.
+/// Verifies the package in `dir` against the CSCA certificates and revocation lists in `trust`.
 ///
 /// Certificates are validated at the signed signing time, so a card outlives its signer. The card's
 /// own expiry and status are not checked.
-pub fn verify(dir: impl AsRef<Path>, csca_pem: &[u8]) -> Result<Verified, VerifyError> {
-    verify_with(dir, &Trust::new(csca_pem, &[])?)
-}
-
-/// Like [`verify`], and also checks the revocation lists in `trust`.
-pub fn verify_with(dir: impl AsRef<Path>, trust: &Trust) -> Result<Verified, VerifyError> {
+pub fn verify(dir: impl AsRef<Path>, trust: &Trust) -> Result<Verified, VerifyError> {
     let read = |file| {
         read_bounded(&dir.as_ref().join(file)).map_err(|source| VerifyError::Read { file, source })
     };

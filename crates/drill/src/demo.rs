@@ -359,18 +359,24 @@ async fn import_population(
     // A few connections, so that no single one is the bottleneck.
     let centre = cluster.centre_name();
     let clients = (0..2)
-        .map(|_| cluster.client(&centre))
+        .map(|_| cluster.client(&centre).map(import::Taker::from))
         .collect::<Result<Vec<_>, _>>()?;
     let importing = import::Options {
         sample_every: (options.citizens / READ_SAMPLE).max(1),
         ..import::Options::default()
     };
     let mut first_rejects = Vec::new();
-    let summary = import::run(&clients, rows, &importing, &mut |progress, rejects| {
-        first_rejects.extend(rejects.iter().take(3).cloned());
-        observer.importing(progress, total);
-        Ok(())
-    })
+    let summary = import::run(
+        &clients,
+        rows,
+        &importing,
+        &mut |progress, rejects| {
+            first_rejects.extend(rejects.iter().take(3).cloned());
+            observer.importing(progress, total);
+            Ok(())
+        },
+        &mut |_, _| (),
+    )
     .await?;
     observer.note(&format!(
         "{} imported in {:.1} s: {:.0} a second, {} rejected",

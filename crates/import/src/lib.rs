@@ -15,6 +15,5 @@ pub mod values;
 pub mod internal {
     pub use crate::forms::list::List;
     pub use crate::forms::rivals::Rivals;
-    pub use crate::pipeline::run_with_outcomes;
     pub use crate::undo::{UndoState, UndoStep};
 }

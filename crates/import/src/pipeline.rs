@@ -233,31 +233,17 @@ pub fn still_good(made: Option<Timestamp>, now: Timestamp) -> Timestamp {
         .unwrap_or(now)
 }
 
-/// Sends all rows, batch after batch, several at once and in turn to the takers given; tells progress and rejected rows
-/// in the order of the file.
+/// Gets a row's line and outcome.
+type Each<'a> = &'a mut (dyn FnMut(u64, &v1::Outcome) + Send);
+
+/// Sends all rows, batch after batch, several at once and in turn to the takers given. In the order
+/// of the file, `observe` gets the progress and the rejected rows, and `each` gets every outcome.
 ///
 /// # Errors
 /// [`ImportError`] at the first thing that stops the import; batches under way are awaited first, and those before the
 /// failed one are told.
-pub async fn run<T: Clone + Into<Taker>>(
-    takers: &[T],
-    rows: impl Iterator<Item = io::Result<Row>>,
-    options: &Options,
-    observe: &mut (dyn FnMut(&Progress, &[Reject]) -> io::Result<()> + Send),
-) -> Result<Summary, ImportError> {
-    run_with_outcomes(takers, rows, options, observe, &mut |_, _| ()).await
-}
-
-/// Gets a row's line and outcome.
-type Each<'a> = &'a mut (dyn FnMut(u64, &v1::Outcome) + Send);
-
-/// [`run`] that also passes each outcome to `each`, in the order of the file.
-///
-/// # Errors
-/// As [`run`].
-#[doc(hidden)]
-pub async fn run_with_outcomes<T: Clone + Into<Taker>>(
-    takers: &[T],
+pub async fn run(
+    takers: &[Taker],
     rows: impl Iterator<Item = io::Result<Row>>,
     options: &Options,
     observe: &mut (dyn FnMut(&Progress, &[Reject]) -> io::Result<()> + Send),
@@ -282,14 +268,14 @@ pub async fn run_with_outcomes<T: Clone + Into<Taker>>(
     let mut under_way: VecDeque<Batch> = VecDeque::new();
     let mut sent = 0;
     let mut exhausted = false;
-    let is_offline = matches!(takers[0].clone().into(), Taker::Loader(_));
+    let is_offline = matches!(takers[0], Taker::Loader(_));
     let mut window = Window::new(options.in_flight, !is_offline);
     loop {
         while !exhausted && under_way.len() < window.size() {
             let batch = gather(&mut rows, options.batch_rows, progress.line)?;
             exhausted = batch.len() < options.batch_rows;
             if !batch.is_empty() {
-                let taker = takers[sent % takers.len()].clone().into();
+                let taker = takers[sent % takers.len()].clone();
                 sent += 1;
                 under_way.push_back(Batch::send(taker, batch, options));
             }

@@ -1,6 +1,6 @@
 //! Everything needed to produce one card, fetched before its lease is taken.
 
-use banyan_card::internal::{Verdict, decode_and_produce};
+use banyan_card::internal::Verdict;
 use banyan_card::{
     CardData, Images, Package, PartialDate, ProduceError, ProduceOptions, Sex, Signer,
 };
@@ -89,7 +89,7 @@ impl Job {
             options.chip_bytes = given(printed.chip_bytes as usize).unwrap_or(options.chip_bytes);
             options.birth_registration_place = printed.birth_registration_place.clone();
         }
-        decode_and_produce(&data, &self.images, signer, &options)
+        banyan_card::produce(&data, &self.images, signer, &options)
     }
 
     fn data(&self, serial: u64) -> Option<CardData> {

@@ -60,21 +60,12 @@ impl Participants {
         })
     }
 
-    /// Takes a backup on the source, then brings every member's archive up to date.
+    /// Takes a backup on the source, then brings every member's archive up to date. Also returns
+    /// the source's response.
     ///
     /// # Errors
     /// The source could not complete the backup.
     pub async fn create(
-        &self,
-        operator: &Client,
-        request: RunBackupRequest,
-    ) -> Result<Created, BackupError> {
-        Ok(self.create_reporting(operator, request).await?.0)
-    }
-
-    /// As [`Participants::create`], with the source's response.
-    #[doc(hidden)]
-    pub async fn create_reporting(
         &self,
         operator: &Client,
         mut request: RunBackupRequest,

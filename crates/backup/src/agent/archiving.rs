@@ -14,13 +14,9 @@ use crate::error::{BackupError, Result, local};
 pub(super) const TAKEOVER_INTERVALS: u32 = 3;
 
 impl Agent {
-    /// Runs one round of archiving. With `last`, a follower does not leave the log to the leader.
-    pub async fn archive(&self, last: bool) -> Result<()> {
-        self.archive_round(last).await.map(drop)
-    }
-
-    /// As [`Agent::archive`]. Nothing is archived before the first backup has begun.
-    pub fn archive_round(&self, requested: bool) -> BoxFuture<'_, Result<bool>> {
+    /// Runs one round of archiving. If it is `requested`, a follower does not leave the log to the
+    /// leader. Nothing is archived before the first backup has begun.
+    pub fn archive(&self, requested: bool) -> BoxFuture<'_, Result<bool>> {
         Box::pin(async move {
             let result = match self.repository().await {
                 Ok(Some(repository)) => {

@@ -89,7 +89,8 @@ impl Registry<'_> {
         let started = Instant::now();
         let (created, peak) =
             process::peak(Box::pin(nodes.create(&operator, request)), memory).await;
-        let bytes = created?.backup.uploaded_bytes;
+        let (created, _) = created?;
+        let bytes = created.backup.uploaded_bytes;
         self.sheet
             .set("backup_s", started.elapsed().as_secs_f64())?;
         self.sheet.set("backup_mb", bytes as f64 / 1e6)?;

@@ -68,7 +68,15 @@ impl Fixture {
     }
 
     pub(crate) fn produce(&self, data: &CardData) -> Result<Package, ProduceError> {
-        produce(data, &self.images, &self.signer)
+        self.produce_with(data, &ProduceOptions::default())
+    }
+
+    pub(crate) fn produce_with(
+        &self,
+        data: &CardData,
+        options: &ProduceOptions,
+    ) -> Result<Package, ProduceError> {
+        produce(data, &self.images, &self.signer, options).unwrap()
     }
 
     pub(crate) fn issue(&self, name: &str, data: &CardData) -> Package {
@@ -78,7 +86,7 @@ impl Fixture {
     }
 
     pub(crate) fn verify(&self, name: &str) -> Result<Verified, VerifyError> {
-        verify(self.path(name), &self.read("csca.pem"))
+        verify(self.path(name), &Trust::new(&self.read("csca.pem"), &[])?)
     }
 
     /// Runs a shell command in the fixture's directory and returns its output.

@@ -68,7 +68,7 @@ fn the_early_check_agrees_with_production() {
         *texts[rng.random_range(0..5)] =
             ["１", "Ж", "W", "ị", "-"][rng.random_range(0..5)].repeat(rng.random_range(1..1_100));
         let early = check_printable(&data, &options).err();
-        let late = produce_with(&data, &f.images, &f.signer, &options).err();
+        let late = f.produce_with(&data, &options).err();
         assert_eq!(format!("{early:?}"), format!("{late:?}"));
         refused += usize::from(early.is_some());
     }
@@ -86,12 +86,7 @@ fn interop_printed_fields_follow_the_law_of_the_issue_date() {
         (date!(2024 - 06 - 30), old, new),
         (date!(2024 - 07 - 01), new, old),
     ] {
-        let package = produce_with(
-            &CardData { issued, ..person() },
-            &f.images,
-            &f.signer,
-            &options,
-        );
+        let package = f.produce_with(&CardData { issued, ..person() }, &options);
         f.write("card.pdf", package.unwrap().file("card.pdf").unwrap());
         let printed = f.run("pdftotext card.pdf -").unwrap();
         assert!(printed.contains("CỘNG HÒA XÃ HỘI CHỦ NGHĨA VIỆT NAM"));

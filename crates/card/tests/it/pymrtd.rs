@@ -8,7 +8,7 @@ use crate::fixture::{Fixture, person, variable};
 
 /// Has pymrtd check a card, and returns what it read.
 fn read(f: &Fixture, data: &CardData, options: &ProduceOptions) -> String {
-    let package = produce_with(data, &f.images, &f.signer, options).unwrap();
+    let package = f.produce_with(data, options).unwrap();
     package.write(f.path("card")).unwrap();
     f.run(
         "[ ! -e card/chip-keys.p7m ] ||

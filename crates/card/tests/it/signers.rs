@@ -156,7 +156,7 @@ fn revocation_needs_a_current_list_from_the_signers_csca() {
     f.signer.require_trust(&f.path("csca.pem"), &crls).unwrap();
     f.issue("card", &person());
     let cscas = [development, f.read("csca.pem")].concat();
-    let verify = |name| verify_with(f.path(name), &Trust::new(&cscas, &crls)?);
+    let verify = |name| verify(f.path(name), &Trust::new(&cscas, &crls)?);
     verify("card").unwrap();
     assert!(matches!(
         verify("specimen"),
@@ -201,7 +201,11 @@ fn package_of_release_0_2_verifies() {
     let mut tar = std::process::Command::new("tar");
     tar.args(["xzf", archive, "-C"]).arg(f.path(""));
     assert!(tar.status().unwrap().success());
-    verify(f.path("package"), &f.read("signers1/csca.pem")).unwrap();
+    verify(
+        f.path("package"),
+        &Trust::new(&f.read("signers1/csca.pem"), &[]).unwrap(),
+    )
+    .unwrap();
 }
 
 #[test]
@@ -220,12 +224,14 @@ fn card_outlives_its_signer_only_if_allowed() {
         Err(SignerError::Validity { .. })
     ));
     f.signer = Signer::from_key_file_at(cert, key, then).unwrap();
+    let mut options = ProduceOptions::default();
+    options.signed_at = Some(then);
     assert!(matches!(
-        produce_at(&person(), &f.images, &f.signer, then),
+        f.produce_with(&person(), &options),
         Err(ProduceError::Signer(SignerError::Outlived(_)))
     ));
     f.signer.allow_outliving_cards();
-    produce_at(&person(), &f.images, &f.signer, then)
+    f.produce_with(&person(), &options)
         .unwrap()
         .write(f.path("card"))
         .unwrap();
@@ -238,10 +244,7 @@ fn issue_under_outside_csca(f: &mut Fixture) {
     f.signer = Signer::from_key_file(f.path("ds.pem"), f.path("ds.key")).unwrap();
     f.issue("card", &person());
     assert!(matches!(f.verify("card"), Err(VerifyError::Untrusted)));
-    assert!(matches!(
-        verify(f.path("card"), b""),
-        Err(VerifyError::Csca)
-    ));
+    assert!(matches!(Trust::new(b"", &[]), Err(TrustError::Csca)));
     f.write(
         "csca.pem",
         [f.read("csca.pem"), f.read("root.pem")].concat(),

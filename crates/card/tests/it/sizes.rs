@@ -31,14 +31,14 @@ fn noise_and_long_texts_fit_every_chip() {
     }
     for (chip, fingers) in [(32_768, 16_000), (65_536, 20_200), (131_072, 40_200)] {
         options.chip_bytes = chip;
-        let package = produce_with(&data, &f.images, &f.signer, &options).unwrap();
+        let package = f.produce_with(&data, &options).unwrap();
         let size = |name| package.file(&format!("EF.{name}")).unwrap().len();
         let names = "COM SOD CardAccess DG1 DG2 DG3 DG13 DG14 DG15".split(' ');
         assert!(names.map(size).sum::<usize>() <= chip && size("DG2") < 32_768);
         assert!((fingers / 2..fingers).contains(&size("DG3")), "{chip}");
     }
     options.chip_bytes = 4_000;
-    let error = produce_with(&data, &f.images, &f.signer, &options).unwrap_err();
+    let error = f.produce_with(&data, &options).unwrap_err();
     assert!(matches!(
         error,
         ProduceError::Fingerprint(2, image::ImageError::ChipShare(_))

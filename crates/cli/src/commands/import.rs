@@ -432,6 +432,7 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
         rows,
         &destination.options,
         &mut |progress, rejects| ledger.observe(progress, rejects),
+        &mut |_, _| (),
     )
     .await;
     ledger.bar.clear();

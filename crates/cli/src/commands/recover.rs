@@ -217,7 +217,7 @@ async fn begin_anew(session: &Session, directory: &Path, shape: &mut Shape) -> R
     }
     let gone: Vec<String> = shape.lost.iter().chain(&shape.ahead).cloned().collect();
     note(&format!("recovering from {}", shape.from));
-    let begun = cluster.begin_anew_reading(&shape.from, &gone, &shape.ahead);
+    let begun = cluster.begin_anew(&shape.from, &gone, &shape.ahead);
     let printed = begun.await.map_err(|error| cluster_failure(&error))?;
     let printed: serde_json::Value = printed.parse().unwrap_or_default();
     shape.state = serde_json::from_value(printed["state"].clone()).ok();

@@ -108,6 +108,7 @@ impl Campaign {
     pub(super) async fn check(self, node: &str) -> Result<Cards> {
         let (client, mut report) = (&self.office.officer, self.report);
         let csca = fs::read(self.directory.join("signers/csca.pem"))?;
+        let trust = banyan_card::Trust::new(&csca, &[])?;
         let packages = self.directory.join("packages");
         let mut intact = 0;
         for (pin, acknowledged) in &self.delivered {
@@ -123,7 +124,7 @@ impl Campaign {
             };
             let stored = images::download(client, None, request).await;
             let package =
-                banyan_card::verify(packages.join(acknowledged.serial.to_string()), &csca);
+                banyan_card::verify(packages.join(acknowledged.serial.to_string()), &trust);
             let recorded = package.is_ok_and(|package| {
                 files.iter().any(|card| {
                     card.serial == acknowledged.serial

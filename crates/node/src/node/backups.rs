@@ -65,7 +65,7 @@ impl Backups {
             return;
         };
         let last = async { tokio::time::timeout(ARCHIVE_TIMEOUT, agent.archive(true)).await };
-        if !matches!(runtime.block_on(last), Ok(Ok(()))) {
+        if !matches!(runtime.block_on(last), Ok(Ok(_))) {
             tracing::warn!("the archive could not be completed before stopping");
         }
         runtime.block_on(async { tokio::time::timeout(STOP_TIMEOUT, agent.stop()).await.ok() });

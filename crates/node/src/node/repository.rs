@@ -70,7 +70,7 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
             let nodes: Result<Vec<_>, _> = configs.iter().map(destination).collect();
             let mut surroundings = surroundings(&configs, &url, &key_file);
             surroundings.disks = other_disks(&configs, &options.disks)?;
-            json!(runtime.block_on(repository.restore_in(&surroundings, &nodes?, &options))?)
+            json!(runtime.block_on(repository.restore(&surroundings, &nodes?, &options))?)
         }
     })
 }

@@ -11,18 +11,13 @@ use super::{ClusterError, LocalCluster};
 const STOPPED_WITHIN: Duration = Duration::from_secs(20);
 
 impl LocalCluster {
-    /// Stops the node, has `banyand recover` make it the only voter without the lost ones, and starts it again. Returns when it leads.
+    /// Stops the node, has `banyand recover` make it the only voter without the lost ones, and starts
+    /// it again. Also stops and reads the `ahead` nodes, which must be among the lost. When the node
+    /// leads, returns what `banyand recover --json` has printed.
     ///
     /// # Errors
     /// [`ClusterError::Recover`] with what `banyand` said against it; the node runs again then, too. [`ClusterError`] as for other starts and stops.
-    pub async fn begin_anew(&mut self, node: &str, lost: &[String]) -> Result<(), ClusterError> {
-        self.begin_anew_reading(node, lost, &[]).await.map(drop)
-    }
-
-    /// As [`LocalCluster::begin_anew`], and also stops and reads the `ahead` nodes, which must be
-    /// among the lost. Returns what `banyand recover --json` has printed.
-    #[doc(hidden)]
-    pub async fn begin_anew_reading(
+    pub async fn begin_anew(
         &mut self,
         node: &str,
         lost: &[String],

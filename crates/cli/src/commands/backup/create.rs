@@ -111,7 +111,7 @@ pub(super) async fn run(global: &Global, arguments: &Create) -> Result<Exit, Fai
         accept_lost_images: arguments.accept_lost_images,
         ..Default::default()
     };
-    let (created, response) = nodes.create_reporting(&session.client, request).await?;
+    let (created, response) = nodes.create(&session.client, request).await?;
     let (backup, missing, state) = (
         &created.backup,
         created.backup.images_missing,

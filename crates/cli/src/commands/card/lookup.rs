@@ -402,7 +402,7 @@ pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, 
         .map_err(|error| Failure::usage(format!("cannot read --csca: {error}")))?;
     let trust =
         Trust::new(&csca, &arguments.crl).map_err(|error| Failure::because(Exit::Usage, &error))?;
-    let package = banyan_card::verify_with(&arguments.package, &trust);
+    let package = banyan_card::verify(&arguments.package, &trust);
     let package = package.map_err(|error| match error {
         VerifyError::Read { .. }
         | VerifyError::Trust(TrustError::NoCrl | TrustError::StaleCrl(_)) => {

@@ -13,7 +13,6 @@ use anyhow::anyhow;
 use banyan_client::{Submission, SubmitOptions, new_key};
 use banyan_domain::cards::CardRule;
 use banyan_import::forms::{Format, OpenFault, cards};
-use banyan_import::internal::run_with_outcomes;
 use banyan_import::pipeline::{self, Fault, ImportError, Reject, Row};
 use banyan_import::table::write_workbook;
 use banyan_issuance::requests;
@@ -382,8 +381,8 @@ async fn send(
     };
     let done = Mutex::new(HashSet::new());
     let done = || done.lock().unwrap_or_else(PoisonError::into_inner);
-    let ended = run_with_outcomes(
-        &[session.client],
+    let ended = pipeline::run(
+        &[session.client.into()],
         rows,
         &options,
         &mut |progress, rejects| {

@@ -139,6 +139,7 @@ async fn ask(
         rows,
         &destination.options,
         &mut observe,
+        &mut |_, _| (),
     )
     .await;
     found.progress = summary.map_err(failure)?.progress;

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_client::new_key;
-use banyan_import::internal::run_with_outcomes;
-use banyan_import::pipeline::{Options, importable};
+use banyan_import::pipeline::{self, Options, importable};
 use banyan_import::reasons;
 use banyan_wire::json::{AsOf, Effects};
 use banyan_wire::v1;
@@ -102,7 +101,7 @@ pub(super) async fn run(
         dry_run: import.dry_run,
         ..Shape::default()
     };
-    let summary = run_with_outcomes(
+    let summary = pipeline::run(
         std::slice::from_ref(&destination.taker),
         reader.by_ref().map(|row| Ok(importable(row?, made))),
         &options,

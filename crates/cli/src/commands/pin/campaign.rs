@@ -224,7 +224,7 @@ impl<'a> Run<'a> {
         let mut bar = ImportBar::new(Some(persons.len() as u64), self.global.json);
         let (shape, refused) = (&mut self.shape, &mut self.refused);
         let ended = import::run(
-            std::slice::from_ref(&self.session.client),
+            &[self.session.client.clone().into()],
             rows,
             &options,
             &mut |progress, rejects| {
@@ -236,6 +236,7 @@ impl<'a> Run<'a> {
                 bar.update(progress.settled, progress);
                 Ok(())
             },
+            &mut |_, _| (),
         )
         .await;
         bar.clear();
