@@ -71,8 +71,6 @@ enum Command {
     Endurance(endurance::Endurance),
     /// Stops a province under load, and measures the leader's growth and the catch-up.
     Away(away::Away),
-    /// Compares backup and restore with `pg_basebackup`: short for `scale --only backup`.
-    Backup(scale::Backup),
     /// Imports into the 68 nodes of the national topology, then takes the central site down.
     Nation(nation::Nation),
     /// Measures loading, reads, writes, joining, a digest, backup and restore at several sizes.
@@ -106,9 +104,8 @@ fn main() -> anyhow::Result<()> {
             Command::Peers(arguments) => Box::pin(peers::run(&arguments)).await,
             Command::Endurance(arguments) => Box::pin(endurance::run(&arguments)).await,
             Command::Away(arguments) => Box::pin(away::run(&arguments)).await,
-            Command::Backup(arguments) => Box::pin(arguments.run()).await,
             Command::Nation(arguments) => Box::pin(nation::run(&arguments)).await,
-            Command::Scale(arguments) => Box::pin(scale::run(&arguments)).await.map(drop),
+            Command::Scale(arguments) => Box::pin(scale::run(&arguments)).await,
             Command::Campaign(arguments) => Box::pin(campaign::run(&arguments)).await,
             Command::Cards(arguments) => Box::pin(cards::run(&arguments)).await,
             Command::Outbox(arguments) => Box::pin(outbox::run(&arguments)).await,
@@ -116,21 +113,4 @@ fn main() -> anyhow::Result<()> {
             Command::Report(arguments) => report::run(&arguments),
         }
     }))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn command_lines_of_release_0_2_are_accepted() {
-        for line in [
-            "away --out a --report b --minutes 1 --before 1 --rate 9 --keep-log 2 --after-log 1",
-            "backup --persons 500 --alone --out a",
-            "scale --out a --report b --persons 500,5000 --window 1 --alone --keep --strict",
-            "capacity --from a --page b --to c",
-        ] {
-            Line::try_parse_from(format!("banyan-bench {line}").split(' ')).expect(line);
-        }
-    }
 }

@@ -1,7 +1,6 @@
 //! `banyan-bench scale`: what loading, using and copying a registry cost at several sizes.
 
 mod aged;
-mod backup;
 pub(crate) mod beginning;
 pub(crate) mod checkpoint;
 mod copies;
@@ -19,7 +18,6 @@ use banyan_drill::cluster::LocalCluster;
 use clap::{Args, ValueEnum, value_parser};
 use nix::sys::statvfs::statvfs;
 
-pub(crate) use self::backup::Backup;
 use self::reads::Sample;
 use crate::authority::Authority;
 use crate::figures::Figures;
@@ -67,7 +65,7 @@ enum Stage {
     Backup,
 }
 
-#[derive(Args, Default)]
+#[derive(Args)]
 pub(crate) struct Scale {
     /// Directory for scale.json or large.json, and the systems' temporary data
     #[arg(long, value_name = "FOLDER", default_value = "target/bench")]
@@ -136,7 +134,7 @@ impl Scale {
 }
 
 /// Measures each size. If a stage fails, the others still run and the command fails at the end.
-pub(crate) async fn run(arguments: &Scale) -> Result<Sheet> {
+pub(crate) async fn run(arguments: &Scale) -> Result<()> {
     arguments.nodes.install();
     let (out, data) = folder::of_run(&arguments.out, arguments.keep)?;
     arguments.check_disk()?;
@@ -167,7 +165,7 @@ pub(crate) async fn run(arguments: &Scale) -> Result<Sheet> {
         }
     }
     ensure!(failed.is_empty(), "these stages failed: {failed:?}");
-    Ok(sheet)
+    Ok(())
 }
 
 async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {

@@ -6,7 +6,6 @@
 pub mod authority;
 mod certificate;
 mod chip;
-pub mod confirmation;
 mod crypto;
 mod data;
 mod font;

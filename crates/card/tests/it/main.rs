@@ -3,7 +3,6 @@
 
 mod chains;
 mod chips;
-mod confirmations;
 mod fixture;
 mod images;
 mod layouts;
@@ -12,5 +11,6 @@ mod papers;
 mod portraits;
 mod pymrtd;
 mod scans;
+mod sheets;
 mod signers;
 mod sizes;

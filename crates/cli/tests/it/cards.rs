@@ -519,7 +519,7 @@ async fn the_crop_that_an_officer_previews_is_the_one_stored() {
 
 /// Clients of 0.2.0 upload a photo as it is, and name it by that file's hash.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_capture_of_an_unconverted_portrait_is_retried_and_produced() {
+async fn a_capture_of_an_unconverted_portrait_is_produced() {
     let (cluster, desk) = desk::cluster().await;
     let pin = resident(&desk, 1);
     let step = |who, line: &str| run(&desk, who, &format!("{line} {pin}"), 0);
@@ -543,8 +543,6 @@ async fn a_capture_of_an_unconverted_portrait_is_retried_and_produced() {
     let command = requests::command("CA.40", requests::CARD_FILE, capture);
     Box::pin(client.submit(key, command)).await.unwrap();
 
-    let retry = step(OFFICE, &format!("capture --images scans --key {key}"));
-    assert_eq!(retry.answer("card apply")["replayed"], true);
     step(OFFICE, "check");
     step(CENTRE, "approve");
     run(&desk, CENTRE, "collect --verify", 0);

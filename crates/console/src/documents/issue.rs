@@ -147,9 +147,3 @@ pub(crate) fn pdf(number: &str, bytes: Bytes) -> Response {
     ];
     (headers, bytes).into_response()
 }
-
-pub(super) async fn own_residence(page: Page) -> Reply {
-    page.require(&["citizen"])?;
-    let own = page.actor().citizen().ok_or(Failure::NotFound)?.get();
-    download(page, Path((own, "residence".into()))).await
-}

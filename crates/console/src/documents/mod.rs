@@ -36,8 +36,6 @@ fn routes() -> Router<Console> {
         .route("/console/documents/{person}/{kind}", get(issue::download))
         .route("/console/documents/keys.json", get(verify::keys))
         .route("/console/me/documents", get(issue::own))
-        // The address in release 0.2.0.
-        .route("/console/me/confirmation", get(issue::own).post(issue::own_residence))
         .route("/console/verify", get(verify::show).post(verify::show))
 }
 

@@ -161,15 +161,8 @@ fn a_merged_records_card_is_flagged_when_scanned_and_goes_back_when_parted() {
 }
 
 #[test]
-fn the_post_routes_of_release_0_2_still_answer() {
+fn the_task_list_answers_a_post() {
     let api = Api::start(1, "");
     let tasks = post(&api, WARD, "tasks", "");
     assert!(matches!(&tasks[9..12], "200" | "303"), "{tasks}");
-    // Only a citizen has a confirmation, but a missing route would answer 405.
-    let redirect = post(&api, WARD, "me/confirmation", "");
-    let path = redirect
-        .lines()
-        .find_map(|it| it.strip_prefix("location: "));
-    let refusal = api.raw(0, WARD, &format!("GET {}", path.unwrap()), "", "");
-    assert_eq!(&refusal[9..12], "403");
 }

@@ -126,26 +126,13 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let session = Session::open(global, Usual::Nobody)?;
     let card = file_of(&session, &pin, 0, "card capture").await?;
     let latest = card.capture.unwrap_or_default();
-    let mut earlier = capture.clone();
-    if entry.write.is_retry()
-        && crop == decoder::CROP_CENTRE
-        && let Some(portrait) = directory.and_then(unconverted_portrait)
-        && latest.images.contains(&portrait)
-        && let Some(image) = earlier
-            .images
-            .iter_mut()
-            .find(|it| it.position == portrait.position)
-    {
-        *image = portrait;
-    }
     // If the earlier attempt took effect, repeat its command exactly to get its outcome.
     let repeats = entry.write.is_retry()
         && Text::<200>::optional(&capture.features) == Text::optional(&latest.features)
-        && earlier
+        && capture
             .images
             .iter()
             .all(|image| latest.images.contains(image));
-    let capture = if repeats { earlier } else { capture };
     let round = latest.round + u32::from(!repeats);
     let command = entry.command(v1::CardCommand {
         card: card.card,
@@ -224,16 +211,6 @@ fn image_files(directory: &Path) -> io::Result<Vec<(ImagePosition, PathBuf)>> {
         files.push((position, path));
     }
     Ok(files)
-}
-
-/// The portrait as release 0.2.0 names it: by the hash of the file before conversion.
-fn unconverted_portrait(directory: &Path) -> Option<v1::CapturedImage> {
-    let mut files = image_files(directory).ok()?.into_iter();
-    let (position, path) = files.find(|file| file.0 == ImagePosition::Portrait)?;
-    let (position, content) = (position.code(), fs::read(path).ok()?.into());
-    images::capture(1, &[v1::CardImage { position, content }])
-        .images
-        .pop()
 }
 
 /// Returns what to upload. The inner error is a fault of the file.
