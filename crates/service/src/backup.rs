@@ -59,7 +59,7 @@ impl Service {
                 .retry_after(retry)
         };
         vec![
-            job("archive", EveryNode, interval, Agent::archive_round),
+            job("archive", EveryNode, interval, Agent::archive),
             job("backup-check", Voters, 2 * interval, Agent::survey).first_after(Duration::ZERO),
             scheduled("backup", schedule.every, Agent::back_up_if_due),
             scheduled("backup-verify", schedule.verify_every, Agent::verify_if_due),
