@@ -707,12 +707,3 @@ fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denia
     let action = Action::Submit(envelope.command.name());
     decide(units, &envelope.actor, action, &resource)
 }
-
-/// A read of a person that policy has judged: what may be shown of whom.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ReadGrant {
-    /// Whose record.
-    pub person: PersonId,
-    /// What may be shown of it.
-    pub fields: Fields,
-}

@@ -418,15 +418,6 @@ impl<'a> UnitsOn<'a> {
         self.units.slugs.get(&code).map(String::as_str)
     }
 
-    /// The province with that short name.
-    #[must_use]
-    pub fn province_of_slug(self, slug: &str) -> Option<ProvinceCode> {
-        let mut slugs = self.units.slugs.iter();
-        slugs
-            .find(|(_, known)| *known == slug)
-            .map(|(code, _)| *code)
-    }
-
     /// The district that a ward belongs to; none where wards belong to provinces.
     #[must_use]
     pub fn district_of_ward(self, code: WardCode) -> Option<DistrictCode> {

@@ -159,20 +159,6 @@ impl Provider {
         .woken_by(move || Box::pin(Arc::clone(&waker).keys_wanted()))
     }
 
-    /// Does the work of [`Provider::job`] without a service. Never returns.
-    pub async fn refresh_keys(self: Arc<Self>) {
-        loop {
-            if let Err(error) = self.refresh().await {
-                tracing::warn!(
-                    realm = self.settings.realm.name(),
-                    error,
-                    "cannot fetch the keys"
-                );
-            }
-            let _ = timeout(self.settings.key_refresh, Arc::clone(&self).keys_wanted()).await;
-        }
-    }
-
     async fn keys_wanted(self: Arc<Self>) {
         sleep(FETCH_PAUSE).await;
         self.wanted.notified().await;

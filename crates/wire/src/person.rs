@@ -75,14 +75,6 @@ pub fn place_from_wire(place: &v1::Place, path: &str) -> Result<Place, Faults> {
     at_path(path, read_place(place))
 }
 
-/// Reads a death that stands at `path`.
-///
-/// # Errors
-/// Every fault, each with its dotted path.
-pub fn death_from_wire(death: &v1::Death, path: &str) -> Result<Death, Vec<Fault>> {
-    at_path(path, read_death(death))
-}
-
 pub(crate) fn read_name(name: &v1::PersonName) -> Result<PersonName, Faults> {
     PersonName::new(&name.family, &name.middle, &name.given)
 }

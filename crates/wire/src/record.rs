@@ -58,7 +58,7 @@ pub use outcome::{decode_outcome, encode_outcome};
 pub use receipt::decode_receipt;
 pub use reform::{decode_reform, encode_reform};
 pub use short_stay::{decode_short_stay, encode_short_stay, short_stay_to_wire};
-pub use transcode::{VersionAddresses, VersionParts, transcode_version};
+pub use transcode::{VersionAddresses, VersionParts};
 
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]

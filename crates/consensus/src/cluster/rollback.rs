@@ -201,13 +201,6 @@ where
         self.lost(Loss::Diverged).await;
     }
 
-    /// Whether an append contradicts this node's committed entries. A caller that delivers peers'
-    /// messages itself must then withhold it and stop the node.
-    #[must_use]
-    pub fn is_contradicted_by(&self, request: &AppendEntriesRequest<TypeConfig<R>>) -> bool {
-        contradicts(self.raft(), request)
-    }
-
     /// Whether this node knows that `node`, itself or a member that it has led, is rolled back or
     /// has diverged.
     #[must_use]

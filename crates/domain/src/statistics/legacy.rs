@@ -2,11 +2,8 @@
 
 use super::counts::locality;
 use super::{Cell, Census, Fact, Movement};
-use crate::cards::Card;
 use crate::internal::Feature;
-use crate::{
-    BirthDate, CalendarDate, FeatureLevel, Features, LifeStatus, Locality, PersonId, PersonVersion,
-};
+use crate::{BirthDate, CalendarDate, FeatureLevel, LifeStatus, Locality, PersonVersion};
 
 const CENSUS: Census = Census(FeatureLevel::RELEASE_0_3);
 
@@ -79,17 +76,6 @@ impl Fact {
     pub fn of_move(before: &PersonVersion, after: &PersonVersion) -> Option<[Self; 2]> {
         let [from, to] = [before, after].map(|it| locality(&it.data.permanent_residence));
         Self::flow(from, to, after.since?.year()).filter(|_| !after.is_test())
-    }
-
-    /// The fact of a card below feature level 4. `record` reads a newest version.
-    ///
-    /// # Errors
-    /// Those of `record`.
-    pub fn of_held_card<E>(
-        card: &Card,
-        record: impl Fn(PersonId) -> Result<PersonVersion, E>,
-    ) -> Result<Option<Self>, E> {
-        Census::of_card(Features::default(), card, record)
     }
 
     /// A record's movements at feature level 3. `homes` are those of its versions, newest first.

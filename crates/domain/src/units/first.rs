@@ -112,19 +112,19 @@ mod tests {
     }
 
     #[test]
-    fn provinces_are_found_by_their_short_names() {
+    fn provinces_have_distinct_short_names() {
         let units = Units::first_list();
-        let nghe_an = units.province_of_slug("nghe-an").unwrap();
-        assert_eq!(nghe_an.as_str(), "40");
-        assert_eq!(units.name(AreaCode::Province(nghe_an)), Some("Nghệ An"));
-        let vung_tau = units.province_of_slug("ba-ria-vung-tau").unwrap();
-        assert_eq!(vung_tau.as_str(), "77");
+        let mut codes = std::collections::BTreeMap::new();
         for (code, _) in units.provinces() {
             let slug = units.province_slug(code).unwrap();
             let is_word =
                 |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
             assert!(slug.split('-').all(is_word));
-            assert_eq!(units.province_of_slug(slug), Some(code));
+            assert_eq!(codes.insert(slug, code), None);
         }
+        let nghe_an = codes["nghe-an"];
+        assert_eq!(nghe_an.as_str(), "40");
+        assert_eq!(units.name(AreaCode::Province(nghe_an)), Some("Nghệ An"));
+        assert_eq!(codes["ba-ria-vung-tau"].as_str(), "77");
     }
 }

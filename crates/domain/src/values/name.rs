@@ -207,12 +207,6 @@ impl NameKey {
         Self::of_search_key(&name.search_key(), birth_date)
     }
 
-    /// The keys under which the same name may stand if somebody else has written it, each once. [`PersonName::is_spelling_of`] tells whether it does.
-    #[must_use]
-    pub fn of_spellings(name: &PersonName, birth_date: BirthDate) -> BTreeSet<Self> {
-        Self::to_look_up(name, birth_date, FeatureLevel::FIRST)
-    }
-
     /// The keys under which a name is indexed at `level`: as written, and with Đ for each eth.
     #[must_use]
     pub fn to_index(name: &PersonName, birth_date: BirthDate, level: FeatureLevel) -> Vec<Self> {

@@ -21,8 +21,6 @@ pub(crate) mod verify;
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
-
 use crate::{Service, jobs::Job};
 
 pub(crate) fn jobs(service: &Service, archive_after: Duration) -> Vec<Job> {
@@ -31,11 +29,4 @@ pub(crate) fn jobs(service: &Service, archive_after: Duration) -> Vec<Job> {
     let archives = service.images.is_some() && !service.test_copy;
     jobs.extend(archives.then(|| retention::job(archive_after)));
     jobs
-}
-
-impl Service {
-    /// Runs only the jobs of the access log, until the future is dropped.
-    pub fn maintain_access_log(&self, archive_after: Duration) -> BoxFuture<'_, ()> {
-        self.run_jobs(jobs(self, archive_after))
-    }
 }

@@ -28,13 +28,6 @@ const AUDIT_USUAL: u64 = 5;
 /// A file that fails is left alone for this many times as long as it took.
 const BACKOFF_FACTOR: u32 = 10;
 
-impl Service {
-    /// Runs only the screening jobs, until the future is dropped.
-    pub fn screen_cards(&self) -> BoxFuture<'_, ()> {
-        self.run_jobs(jobs())
-    }
-}
-
 pub(crate) fn jobs() -> [Job; 2] {
     let screen = Job::new(
         "screening",

@@ -107,22 +107,12 @@ pub(crate) fn parse(
     })
 }
 
-/// The same for the submissions of a batch, each of which has a key of its own.
-pub fn prepare_all<'a>(
-    units: UnitsOn<'a>,
-    actor: &'a Actor,
-    submissions: &'a [SubmitRequest],
-    salts: impl IntoIterator<Item = u64, IntoIter: 'a>,
-) -> impl Iterator<Item = Result<Prepared, ErrorDetail>> {
-    prepare_import(units, actor, submissions, salts, "")
-}
-
 pub(crate) fn parse_import(id: &str) -> Result<Option<ImportId>, ErrorDetail> {
     let import = (!id.is_empty()).then(|| ImportId::parse(id)).transpose();
     import.map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("import_id")]))
 }
 
-/// [`prepare_all`] for a batch that may be part of an import.
+/// Prepares the submissions of a batch, which may be part of an import. Each has its own key.
 pub fn prepare_import<'a>(
     units: UnitsOn<'a>,
     actor: &'a Actor,

@@ -8,7 +8,6 @@ use banyan_domain::internal::edition_of;
 use banyan_domain::{CalendarDate, Timestamp, View as _};
 use banyan_wire::internal_v1::{FeedProgress, FeedUpdate, StoredSubscription};
 use banyan_wire::v1::ErrorDetail;
-use futures::future::BoxFuture;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::Instant;
@@ -64,13 +63,6 @@ impl Shared {
     /// The workers' progress, by the salt of their subscription.
     pub(super) fn progress(&self) -> MutexGuard<'_, BTreeMap<u64, Progress>> {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Service {
-    /// Runs only the webhook jobs, until the future is dropped.
-    pub fn deliver_webhooks(&self) -> BoxFuture<'_, ()> {
-        self.run_jobs(jobs())
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use banyan_wire::v1;
-use futures::future::{BoxFuture, join_all};
+use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::board::{FAILURE_GRACE, Slot, is_failing_here};
@@ -52,12 +52,6 @@ impl Service {
             job,
         };
         Box::pin(driver.run())
-    }
-
-    /// Runs several jobs in one task.
-    pub(crate) fn run_jobs(&self, jobs: impl IntoIterator<Item = Job>) -> BoxFuture<'static, ()> {
-        let all = join_all(jobs.into_iter().map(|job| self.run_job(job)));
-        Box::pin(async move { drop(all.await) })
     }
 }
 

@@ -120,11 +120,6 @@ impl<S: Records> StateView<S> {
         Ok(())
     }
 
-    /// The localities that have had guests, in order.
-    pub fn places_with_guests(&self) -> Result<Vec<Locality>, ViewFault> {
-        self.guest_localities(&Area::country())
-    }
-
     /// Visits the short stays that began on one of some days, or else the temporary residences,
     /// until `visit` returns false.
     pub fn visit_guests(

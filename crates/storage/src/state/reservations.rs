@@ -10,7 +10,7 @@
 use std::ops::Range;
 
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
-use banyan_domain::directory::{Approval, DirectoryKey, DirectoryValue, EntryId, EntryKind};
+use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryKind};
 use banyan_domain::internal::Feature;
 use banyan_domain::moves::MoveView as _;
 use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};
@@ -316,30 +316,6 @@ impl StateStore {
         let (view, mut changes) = (self.view()?, Changes::default());
         view.stage_skips(&[(series, next)], time, &mut changes)?;
         Ok(write(&view, changes)?)
-    }
-
-    /// Records that the events from `first` on are [revived](Series::RevivedEvents). Blocks, and
-    /// bypasses the log.
-    ///
-    /// # Errors
-    /// The state cannot be read or written.
-    pub fn mark_revived(&self, first: u64, time: Timestamp) -> Result<(), Fault> {
-        let (view, mut changes) = (self.view()?, Changes::default());
-        let range = first..view.next_in(Series::Events)?;
-        put_range(&mut changes, Series::RevivedEvents, range, time);
-        Ok(write(&view, changes)?)
-    }
-
-    /// Replaces an officer's unused approvals. Blocks, and bypasses the log.
-    ///
-    /// # Errors
-    /// The state cannot be written.
-    pub fn set_approvals(&self, officer: EntryId, unused: Vec<Approval>) -> Result<(), Fault> {
-        let value = (!unused.is_empty()).then_some(DirectoryValue::Approvals(unused));
-        let mutation = Mutation::SetDirectory(DirectoryKey::Approvals(officer), value);
-        let mut changes = Changes::default();
-        stage(&mut changes, &mutation, None);
-        Ok(write(&self.view()?, changes)?)
     }
 }
 

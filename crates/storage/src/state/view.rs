@@ -33,7 +33,6 @@ use std::sync::{Arc, OnceLock};
 use banyan_domain::cards::{CardKey, CardValue};
 use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::indexes::{QualityCounts, Term};
-use banyan_domain::internal::Area;
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     AuditRecord, BirthDate, Cmnd, Counters, Event, EventSequence, Features, FormKey, HouseholdId,
@@ -296,31 +295,6 @@ impl<S: Records> StateView<S> {
                 visit(key, principal, decode_outcome(plain)?)?;
                 Ok(true)
             })
-    }
-
-    /// Calls `visit` with all units together in which somebody ever had the domicile, and how many have it there now, in order.
-    ///
-    /// # Errors
-    /// [`ViewFault`].
-    pub fn visit_counts(&self, mut visit: impl FnMut(Locality, u32)) -> Result<(), ViewFault> {
-        for (locality, residents) in self.resident_counts(&Area::country())? {
-            visit(locality, residents);
-        }
-        Ok(())
-    }
-
-    /// Calls `visit` with the quality counts of every locality that has any.
-    ///
-    /// # Errors
-    /// [`ViewFault`].
-    pub fn visit_quality(
-        &self,
-        mut visit: impl FnMut(Locality, QualityCounts),
-    ) -> Result<(), ViewFault> {
-        for (locality, counts) in self.quality_counts(&Area::country())? {
-            visit(locality, counts);
-        }
-        Ok(())
     }
 
     fn existing(&self, person: PersonId) -> Result<PersonVersion, ViewFault> {

@@ -44,7 +44,6 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
     let expected: Vec<_> = model.tasks().iter().copied().collect();
     let mut places: Vec<_> = expected.iter().map(|(task, _)| task.locality).collect();
     places.dedup();
-    assert_eq!(view.places_with_tasks().unwrap(), places);
     let last = CalendarDate::new(2_398, 12, 31).unwrap();
     let mut found = Vec::new();
     loop {

@@ -16,9 +16,7 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
             )
         })
         .collect();
-    let mut counts = Vec::new();
-    view.visit_counts(|locality, residents| counts.push((locality, residents)))
-        .unwrap();
+    let mut counts = resident_counts(view, &Area::country()).unwrap();
     counts.retain(|(_, residents)| *residents > 0);
     assert_eq!(counts, counted);
     let list = view.units().unwrap().on(CalendarDate::in_viet_nam(

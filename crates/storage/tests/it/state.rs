@@ -114,8 +114,9 @@ pub(crate) fn compare_encoded(view: &ReadView) {
         assert_eq!(encoded.decode()?, whole);
         compare_redacted(view, &encoded.parts().unwrap(), &whole);
         let expected = banyan_wire::person::person_version_to_wire(&whole);
-        let (current, bytes) = encoded.into_wire()?;
-        assert_eq!(current, expected.pin);
+        let parts = encoded.parts().unwrap();
+        let bytes = parts.to_wire(banyan_domain::policy::Fields::All).unwrap();
+        assert_eq!(parts.pin(), expected.pin);
         assert_eq!(prost::Message::decode(&bytes[..]), Ok(expected));
         Ok(())
     };

@@ -10,7 +10,6 @@ use banyan_domain::{
     CalendarDate, CountryCode, DeathKind, DistrictCode, FIELDS, FieldInfo, FindingCode, LifeStatus,
     PersonField, PersonId, Place, ProvinceCode, TemporaryStay, VersionNumber, WardCode,
 };
-use bytes::Bytes;
 use prost::Message as _;
 use prost::encoding::{self, WireType};
 
@@ -238,18 +237,6 @@ impl<'a> VersionParts<'a> {
         out.extend_from_slice(&WITHHELD);
         Some(())
     }
-}
-
-/// The current PIN, and the unredacted version as an encoded [`v1::PersonVersion`]. Returns `None`
-/// if the bytes are not a version.
-#[must_use]
-pub fn transcode_version(
-    person: PersonId,
-    version: VersionNumber,
-    stored: Bytes,
-) -> Option<(String, Vec<u8>)> {
-    let parts = VersionParts::of(person, version, &stored)?;
-    Some((parts.pin.to_owned(), parts.to_wire(Fields::All)?))
 }
 
 /// The row of a field of `PersonData`. A test checks that the table is in the order of the numbers.

@@ -82,15 +82,6 @@ pub fn tasks_until(locality: &Locality, day: CalendarDate) -> [[u8; 11]; 2] {
     })
 }
 
-/// The first key behind all tasks of exactly these units.
-#[must_use]
-pub fn tasks_after(locality: &Locality) -> [u8; 11] {
-    let mut key = [u8::MAX; 11];
-    key[0] = TASK;
-    key[1..7].copy_from_slice(&locality_bytes(locality));
-    key
-}
-
 /// The digits of each unit as a number and one more: zero is for none.
 pub(in crate::state) fn locality_bytes(locality: &Locality) -> [u8; 6] {
     let number = |digits: Option<&str>| digits.map_or(0, |digits| decimal(digits.as_bytes()) + 1);

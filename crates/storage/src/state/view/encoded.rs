@@ -90,13 +90,4 @@ impl EncodedVersion {
     pub fn parts(&self) -> Option<record::VersionParts<'_>> {
         record::VersionParts::of(self.person, self.version, &self.stored)
     }
-
-    /// The current PIN, and the unredacted version as an encoded `PersonVersion` message.
-    ///
-    /// # Errors
-    /// The bytes are not a version.
-    pub fn into_wire(self) -> Result<(String, Vec<u8>), ViewFault> {
-        record::transcode_version(self.person, self.version, self.stored)
-            .ok_or_else(|| fault("a stored version does not decode"))
-    }
 }

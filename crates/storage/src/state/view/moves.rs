@@ -5,32 +5,13 @@ use banyan_domain::internal::Area;
 use banyan_domain::moves::MoveList;
 use banyan_domain::{Locality, Timestamp, ViewFault};
 
-use super::{ReadView, StateView, fault};
+use super::{StateView, fault};
 use crate::state::records::Records;
 use crate::state::schema::{Family, directory, locality_bytes};
 
-impl ReadView {
-    /// Visits the list of each locality that is `wanted`, from a time and number on, until `visit`
-    /// returns false for it. Any other locality costs one seek, however long its list is.
-    ///
-    /// # Errors
-    /// A record cannot be read.
-    pub fn visit_moves(
-        &self,
-        list: MoveList,
-        from: Option<(Timestamp, u32)>,
-        mut wanted: impl FnMut(Locality) -> bool,
-        visit: impl FnMut(Timestamp, u32) -> bool,
-    ) -> Result<(), ViewFault> {
-        let mut places =
-            self.localities(&[directory::LISTED_MOVE, list as u8], &Area::country())?;
-        places.retain(|it| wanted(*it));
-        visit_lists(self, &places, list, from, visit)
-    }
-}
-
 impl<S: Records> StateView<S> {
-    /// Like [`ReadView::visit_moves`], but seeks only the localities of an area.
+    /// Visits the list of each locality of an area, from a time and number on, until `visit`
+    /// returns false for it.
     pub fn visit_moves_in(
         &self,
         area: &Area<'_>,

@@ -1,6 +1,5 @@
 //! What offices have to look at, unit by unit.
 
-use banyan_domain::internal::Area;
 use banyan_domain::{CalendarDate, Locality, PersonId, PersonVersion, Task, ViewFault};
 use rocksdb::ReadOptions;
 
@@ -10,14 +9,6 @@ use crate::state::records::{open, unread};
 use crate::state::schema;
 
 impl ReadView {
-    /// Units whose offices have anything to look at, now or later, in order.
-    ///
-    /// # Errors
-    /// [`ViewFault`].
-    pub fn places_with_tasks(&self) -> Result<Vec<Locality>, ViewFault> {
-        self.localities(&[schema::TASK], &Area::country())
-    }
-
     /// Calls `visit` with what ends by the end of a day, or is to be done now, in these places, and with the newest version of each person, until it returns
     /// false. The places are in ascending order; in each, tasks come by day, after the one given.
     ///
