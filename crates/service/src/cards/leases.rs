@@ -17,7 +17,7 @@ pub(crate) fn require_signer(service: &Service, envelope: &Envelope) -> Result<(
     let Command::Card(command) = &envelope.command else {
         return Ok(());
     };
-    if !matches!(command.step, CardStep::Lease(_)) {
+    if !matches!(command.step, CardStep::Lease { signer: None, .. }) {
         return Ok(());
     }
     let is_refused = service.read_local(|view| {
