@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock, restore};
 use banyan_domain::Position;
-use banyan_domain::attachments::{AttachmentView as _, Upload};
+use banyan_domain::registers::attachments::{AttachmentView as _, Upload};
 use banyan_storage::{LogRecord, ReadView};
 use banyan_wire::internal_v1::{ArchivedPayload, ArchivedRecord};
 use prost::Message as _;

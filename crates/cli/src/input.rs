@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, Read as _};
 
 use banyan_domain::PersonRef;
-use banyan_domain::limits::GET_PERSONS_MAX;
+use banyan_domain::values::limits::GET_PERSONS_MAX;
 use banyan_wire::{text, v1};
 
 use crate::failure::{Failure, Fault};

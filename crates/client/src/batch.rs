@@ -2,7 +2,7 @@
 
 use std::sync::PoisonError;
 
-use banyan_domain::limits::BATCH_COMMANDS_MAX;
+use banyan_domain::values::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::{IdempotencyKey, ImportId};
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1;

@@ -53,7 +53,7 @@ pub enum CallError {
         stats: Stats,
     },
     /// The write may have been proposed, and the call ended without its outcome: the time or the tries ran out, or a later try was refused.
-    /// Sending it again with this key settles it, as long as the key is good ([`KEY_WINDOW_MS`](banyan_domain::limits::KEY_WINDOW_MS)).
+    /// Sending it again with this key settles it, as long as the key is good ([`KEY_WINDOW_MS`](banyan_domain::values::limits::KEY_WINDOW_MS)).
     #[error("the outcome of the write with key {key} is not known: {reason}")]
     OutcomeUnknown {
         /// The key to send it again with.

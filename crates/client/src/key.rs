@@ -7,7 +7,7 @@ use banyan_domain::{IdempotencyKey, Timestamp};
 ///
 /// Make one when a command is first submitted, keep it with the command until its outcome is known, and submit again with the
 /// same one. The registry answers it with the first outcome for 30 days
-/// ([`KEY_WINDOW_MS`](banyan_domain::limits::KEY_WINDOW_MS)) after it was made, and refuses it after that (`KEY_EXPIRED`), without
+/// ([`KEY_WINDOW_MS`](banyan_domain::values::limits::KEY_WINDOW_MS)) after it was made, and refuses it after that (`KEY_EXPIRED`), without
 /// doing anything. A clock that is more than five minutes ahead makes keys that are refused (`KEY_AHEAD`).
 #[must_use]
 pub fn new_key() -> IdempotencyKey {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::internal::PlaceOf;
-use banyan_domain::limits::GET_PERSONS_MAX;
+use banyan_domain::values::limits::GET_PERSONS_MAX;
 use banyan_domain::{FieldInfo, Section};
 use banyan_service::internal::AsRelatives;
 use banyan_wire::person::{Entry, Slot, slot};

@@ -9,81 +9,75 @@
 //! command).
 #![deny(missing_docs)]
 
-mod apply;
-pub mod attachments;
 pub mod cards;
-mod command;
-pub mod directory;
-pub mod drafts;
-mod feed;
+mod civil;
+pub mod engine;
 pub mod indexes;
 pub mod law;
-pub mod limits;
-mod lists;
-pub mod moves;
+mod legacy;
+mod mistakes;
 pub mod outbox;
-mod persons;
-pub mod policy;
-pub mod reasons;
-mod residence;
-mod state;
+mod person;
+pub mod registers;
+pub mod residence;
+pub mod sharing;
 pub mod statistics;
 mod units;
-mod values;
+pub mod values;
 
-pub use apply::{
-    ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, persons_concerned,
-    prefetch_keys,
-};
-pub use command::idempotency::{IdempotencyKey, KeyValidity};
-pub use command::metadata::{CommandFamily, CommandMetadata, CommandName, Submitters};
-pub use command::outcome::{
+pub use civil::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
+pub use engine::audit::{AuditRecord, Decision};
+pub use engine::command::idempotency::{IdempotencyKey, KeyValidity};
+pub use engine::command::metadata::{CommandFamily, CommandMetadata, CommandName, Submitters};
+pub use engine::command::outcome::{
     Accepted, AuthorisedScope, MadeVersion, Outcome, StoredOutcome, Verdict,
 };
-pub use command::provenance::{
+pub use engine::command::provenance::{
     Actor, Authentication, DocumentKind, DocumentNumber, FormKey, LegalBasis, Office, Principal,
     Provenance, Reason, Role, SourceDocument,
 };
-pub use command::rejection::{PlaceProblem, Rejection};
-pub use command::reversal::{
-    EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,
-};
-pub use command::{
+pub use engine::command::rejection::{PlaceProblem, Rejection};
+pub use engine::command::{
     AllotPin, AmendStay, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson, EndLink,
     EndNamedMarriage, EndResidence, EndStay, Envelope, JoinHousehold, LinkPersons, NameForeigner,
     NewMember, NotifyStay, Numbering, RecordDeath, RecordUnidentifiedDeath, ReestablishPin,
     RegisterBirth, RegisterHousehold, RegisterPerson, RegisterStay,
 };
-pub use persons::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
-pub use persons::fields::{
+pub use engine::event::{Event, EventKind};
+pub use engine::features::{FeatureLevel, Features, Migration, TimeGuard, VERSION_TEXT};
+pub use engine::rules::{
+    ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, persons_concerned,
+    prefetch_keys,
+};
+pub use engine::state::memory::MemoryView;
+pub use engine::state::overlay::OverlayView;
+pub use engine::state::recording::Recording;
+pub use engine::state::transition::{Mutation, Transition};
+pub use engine::state::view::{Counters, Opening, View, ViewFault};
+pub use mistakes::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
+pub use mistakes::reversal::{
+    EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,
+};
+pub use mistakes::void::{ImportId, VoidRecord, VoidRule, VoidStep};
+pub use person::fields::{
     FIELDS, FieldInfo, FieldKind, FieldValue, PersonField, Section, differing,
 };
-pub use persons::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
-pub use persons::officer::NameOfficer;
-pub use persons::person_ref::PersonRef;
-pub use persons::pin::{Cmnd, Contradiction, Pin, PinBucket, PinExplanation};
-pub use persons::pin_page::PinPage;
-pub use persons::record::{
+pub use person::person_ref::PersonRef;
+pub use person::pin::{Cmnd, Contradiction, Pin, PinBucket, PinExplanation};
+pub use person::pin_page::PinPage;
+pub use person::record::{
     Death, Ethnicity, Finding, Household, Nationalities, PersonData, RelatedPerson, Religion,
     TemporaryStay,
 };
-pub use persons::valid_time::true_on;
-pub use persons::version::PersonVersion;
-pub use persons::void::{ImportId, VoidRecord, VoidRule, VoidStep};
+pub use person::valid_time::true_on;
+pub use person::version::PersonVersion;
+pub use registers::officer::NameOfficer;
 pub use residence::domicile::{Domicile, HouseholdKey, Locality};
 pub use residence::household::{
     AbsenceCase, HouseholdVersion, Member, RelationToHead, Residence, ResidenceEnding, Task,
     TaskKind,
 };
 pub use residence::short_stay::{MadeStay, ShortStay};
-pub use state::audit::{AuditRecord, Decision};
-pub use state::event::{Event, EventKind};
-pub use state::features::{FeatureLevel, Features, Migration, TimeGuard, VERSION_TEXT};
-pub use state::memory::MemoryView;
-pub use state::overlay::OverlayView;
-pub use state::recording::Recording;
-pub use state::transition::{Mutation, Transition};
-pub use state::view::{Counters, Opening, View, ViewFault};
 pub use units::{
     CountryChange, Reform, ReformNumber, ReformRecord, UnitChange, UnitFault, UnitName,
     UnitProblem, Units, UnitsOn,
@@ -107,16 +101,6 @@ pub use values::text::{AsciiCode, Text};
 /// Items for Banyan's own crates. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::apply::fingerprint_duplicate;
-    pub use crate::apply::has_drifted;
-    pub use crate::apply::migrate_to;
-    pub use crate::apply::migration::PRINCIPAL as UPGRADE_PRINCIPAL;
-    pub use crate::apply::migration::Repair;
-    pub use crate::apply::registers::open_work::{
-        WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
-        task_entry,
-    };
-    pub use crate::apply::registers::{Carried, Restriction, restrictions, verify_registers};
     pub use crate::cards::retention::{
         EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
         kept_captures,
@@ -124,38 +108,45 @@ pub mod internal {
     pub use crate::cards::signer::{
         SignerId, card_queue_keys, has_revoked_signer, revoked_signers,
     };
-    pub use crate::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
-    pub use crate::feed::{Coverage, EventLog, Notice, Step, Subscriber};
+    pub use crate::civil::entered::{
+        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
+    };
+    pub use crate::engine::gates::Feature;
+    pub use crate::engine::rules::{fingerprint_duplicate, has_drifted, migrate_to};
+    pub use crate::engine::state::tables::Tables;
     pub use crate::indexes::book::{book_year, document_key};
     pub use crate::indexes::name_forms::NameForm;
     pub use crate::indexes::rows::row_terms;
     pub use crate::indexes::search::search_entries;
-    pub use crate::lists::{
+    pub use crate::legacy::migration::{PRINCIPAL as UPGRADE_PRINCIPAL, Repair};
+    pub use crate::mistakes::revision::{
+        Amendment, EventEffect, Revision, Standing, is_move_taken_back,
+    };
+    pub use crate::mistakes::state::void_request::{has_request_outside_undo, requesting_version};
+    pub use crate::person::readers::lists::{
         Classifier, GENERATED_HOUSEHOLD, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey,
         RowTerms, RowVerdict, correction_key,
     };
-    pub use crate::persons::entered::{
-        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
-    };
-    pub use crate::persons::parent_access::{
-        ParentBar, ParentBarCommand, has_parental_access, kept_record, parent_bars,
-    };
-    pub use crate::persons::reading::{
+    pub use crate::person::state::past::Past;
+    pub use crate::person::state::reading::{
         Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
     };
-    pub use crate::persons::revision::{
-        Amendment, EventEffect, Revision, Standing, is_move_taken_back,
+    pub use crate::person::timeline::all_data;
+    pub use crate::registers::parent_access::{
+        ParentBar, ParentBarCommand, has_parental_access, kept_record, parent_bars,
     };
-    pub use crate::persons::timeline::all_data;
-    pub use crate::persons::valid_time::past::Past;
-    pub use crate::persons::void_request::{has_request_outside_undo, requesting_version};
-    pub use crate::reasons;
-    pub use crate::state::gates::Feature;
-    pub use crate::state::tables::Tables;
-    pub use crate::statistics::census::Census;
+    pub use crate::registers::rules::open_work::{
+        WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
+        task_entry,
+    };
+    pub use crate::registers::rules::{Carried, Restriction, restrictions, verify_registers};
+    pub use crate::sharing::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+    pub use crate::sharing::readers::feed::{Coverage, EventLog, Notice, Step, Subscriber};
+    pub use crate::statistics::state::census::Census;
     pub use crate::units::editions::{area_differs, edition_of, list_of_edition};
     pub use crate::units::withdrawal::replay_reform;
     pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
     pub use crate::values::address::addresses_agree;
     pub use crate::values::faults::{Argument, Fault, FaultReason, ReasonRow};
+    pub use crate::values::reasons;
 }

@@ -6,7 +6,7 @@
 use std::fmt::{self, Write as _};
 
 use banyan_domain::internal::{Fault, FaultReason};
-use banyan_domain::reasons;
+use banyan_domain::values::reasons;
 use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;

@@ -14,7 +14,7 @@ use std::num::NonZeroU64;
 use std::time::{Duration, Instant, SystemTime};
 
 use banyan_client::{CallError, Client, Submission, SubmitOptions, new_key};
-use banyan_domain::limits::KEY_WINDOW_MS;
+use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_wire::v1;
 use futures::future::{BoxFuture, FutureExt as _, TryFutureExt as _, ready};

@@ -1,4 +1,4 @@
-//! The stable reasons of a list's faults and notes; see [`banyan_domain::reasons`].
+//! The stable reasons of a list's faults and notes; see [`banyan_domain::values::reasons`].
 //!
 //! The rows named `IN_…` contain another reason.
 

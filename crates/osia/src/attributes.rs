@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use banyan_domain::directory::SharedField;
+use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{FIELDS, FieldKind, PersonField, PersonName, Text};
 use banyan_wire::person::{Entry, Slot, drop_empty, name_to_wire, slot};
 use banyan_wire::{text::iso_date, v1};

@@ -1,7 +1,7 @@
 //! Typed JSON content in the registry's drafts.
 
-use banyan_domain::drafts::CONTENT_BYTES_MAX;
-use banyan_domain::reasons;
+use banyan_domain::sharing::drafts::CONTENT_BYTES_MAX;
+use banyan_domain::values::reasons;
 use banyan_wire::directory::entry_id;
 use banyan_wire::v1::{self, DraftKind, LegalBasis, command::Kind};
 use serde::Serialize;

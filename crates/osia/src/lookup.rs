@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::directory::SharedField;
+use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{PersonId, Pin, Role, fold};
 use banyan_wire::v1::{self, get_person_request::Number};
 

@@ -1,7 +1,7 @@
 //! Administrative units and their reforms.
 
 use banyan_domain::internal::{Area, Fault, NamedPlace};
-use banyan_domain::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
+use banyan_domain::values::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{AreaCode, CalendarDate, Place, ReformNumber, UnitName, UnitsOn, fold};
 use banyan_wire::command::reform_to_wire;
 use banyan_wire::person::{date_from_wire, place_from_wire, provenance_to_wire};

@@ -13,7 +13,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use banyan_domain::limits::KEY_WINDOW_MS;
+use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{
     AuthorisedScope, Fingerprint, IdempotencyKey, PersonId, Position, Principal, Rejection,
     StoredOutcome, Timestamp, Verdict, VersionNumber, View as _,

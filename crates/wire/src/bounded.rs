@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::sync::LazyLock;
 
-use banyan_domain::limits::{BATCH_COMMANDS_MAX, HOUSEHOLD_MEMBERS_MAX};
+use banyan_domain::values::limits::{BATCH_COMMANDS_MAX, HOUSEHOLD_MEMBERS_MAX};
 use bytes::Buf;
 use prost::encoding::{WireType, decode_key, decode_varint};
 use prost::{Message, Name};

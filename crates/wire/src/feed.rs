@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::LazyLock;
 
-use banyan_domain::directory::FeedGrant;
 use banyan_domain::internal::{Fault, reasons};
+use banyan_domain::sharing::directory::FeedGrant;
 use banyan_domain::{AreaCode, EventKind};
 
 use crate::directory::read_set;

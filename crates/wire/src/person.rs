@@ -10,7 +10,7 @@ mod slot;
 mod write;
 
 use banyan_domain::internal::{Fault, reasons};
-use banyan_domain::limits::NATIONALITIES_MAX;
+use banyan_domain::values::limits::NATIONALITIES_MAX;
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
     DocumentKind, DocumentNumber, Household, Nationalities, PersonData, PersonName, Pin, Place,
@@ -172,7 +172,7 @@ fn read_household(household: &v1::Household) -> Result<Household, Faults> {
         .value("relation_text", Text::optional(&household.relation_text))
         .flatten();
     let head = gather.maybe("head", household.head.as_ref(), read_related);
-    let bound = banyan_domain::limits::HOUSEHOLD_MEMBERS_MAX;
+    let bound = banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX;
     if household.members.len() > bound {
         gather.add(
             "members",

@@ -1,6 +1,6 @@
 //! Scans, racing the other clients' merges, partings and new PINs.
 
-use banyan_domain::attachments::{
+use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentStep, AttachmentView, Hour, ScanFile, ScanFormat, Upload,
 };
 use banyan_domain::{Position, VersionNumber, ViewFault};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_domain::directory::{DirectoryView, EntryId, EntryKind};
+use banyan_domain::sharing::directory::{DirectoryView, EntryId, EntryKind};
 use banyan_domain::{Accepted, PersonId, Rejection, ViewFault};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use openraft_rt::AsyncRuntime as _;

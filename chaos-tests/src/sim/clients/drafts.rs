@@ -1,6 +1,6 @@
 //! Aliases and PIN reservations, racing the other clients' registrations and merges.
 
-use banyan_domain::drafts::{Draft, DraftKind, DraftView};
+use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftView};
 use banyan_domain::{Command, Pin, Position, VersionNumber, ViewFault};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
 use rand::Rng as _;

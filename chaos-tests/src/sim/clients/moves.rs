@@ -1,6 +1,6 @@
 //! Move requests for the adults whom the other clients move, merge and declare dead.
 
-use banyan_domain::moves::{MoveAnswer, MoveState, MoveView};
+use banyan_domain::residence::moves::{MoveAnswer, MoveState, MoveView};
 use banyan_domain::{
     AreaCode, CalendarDate, Command, CommandName, Position, Role, VersionNumber, ViewFault,
 };

@@ -7,8 +7,8 @@ mod subscriptions;
 
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
-use banyan_domain::directory::{DirectoryChange, DirectoryView as _, Entry, Terms};
 use banyan_domain::internal::{Carried, Feature, Restriction, restrictions};
+use banyan_domain::sharing::directory::{DirectoryChange, DirectoryView as _, Entry, Terms};
 use banyan_domain::{
     Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
     Office, PersonId, Principal, Role, SourceDocument, Text, Timestamp, Verdict, VersionNumber,

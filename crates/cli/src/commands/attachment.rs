@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-use banyan_domain::attachments::BYTES_MAX;
+use banyan_domain::registers::attachments::BYTES_MAX;
 use banyan_wire::json::Accepted;
 use banyan_wire::json::attachments::{Attachment, Attachments};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};

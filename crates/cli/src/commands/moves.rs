@@ -1,6 +1,6 @@
 //! `banyan move`: requests by a new ward, and the old wards' answers.
 
-use banyan_domain::moves::MoveAnswer;
+use banyan_domain::residence::moves::MoveAnswer;
 use banyan_wire::json::Accepted;
 use banyan_wire::json::moves::{Move, MovePage};
 use banyan_wire::moves::answer_kind;

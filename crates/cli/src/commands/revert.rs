@@ -1,6 +1,6 @@
 //! `banyan person revert`: takes back an event that was entered in error, or corrects its date.
 
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{CommandName, Reversal, RevertRule};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, Cause, DocumentKind, LegalBasis, command::Kind};

@@ -1,6 +1,6 @@
 //! Agencies' lists of customers, for auditors and the centre.
 
-use banyan_domain::directory::EntryKind;
+use banyan_domain::sharing::directory::EntryKind;
 use banyan_wire::v1::{self, DirectoryKind};
 use maud::html;
 

@@ -1,6 +1,6 @@
 //! The items of officers, organisations and purposes, declared once for forms and for display.
 
-use banyan_domain::directory::SharedField;
+use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{AreaCode, EventKind};
 use banyan_wire::v1;
 

@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::IntoResponse as _;
-use banyan_domain::directory::EntryKind;
+use banyan_domain::sharing::directory::EntryKind;
 use banyan_domain::{EventKind, Role};
 use banyan_wire::v1::{self, SubscriptionAction as Action, TopicAction};
 use maud::{Markup, html};

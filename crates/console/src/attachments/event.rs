@@ -1,7 +1,7 @@
 //! The page of one event's scans, and the form that withdraws one.
 
 use axum::extract::Path;
-use banyan_domain::attachments::{BYTES_MAX, PER_EVENT_MAX};
+use banyan_domain::registers::attachments::{BYTES_MAX, PER_EVENT_MAX};
 use banyan_domain::{PersonId, Provenance, VersionNumber};
 use banyan_wire::person::document_to_wire;
 use banyan_wire::v1::{self, LegalBasis, command::Kind};

@@ -6,7 +6,7 @@ use axum::extract::{Multipart, Path};
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse as _;
-use banyan_domain::attachments::{AttachmentRule, BYTES_MAX, ScanFormat};
+use banyan_domain::registers::attachments::{AttachmentRule, BYTES_MAX, ScanFormat};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, Cause, ErrorDetail, LegalBasis, command::Kind};
 

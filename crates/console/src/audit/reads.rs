@@ -1,6 +1,6 @@
 //! The access log: reads and refusals.
 
-use banyan_domain::directory::EntryKind;
+use banyan_domain::sharing::directory::EntryKind;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 

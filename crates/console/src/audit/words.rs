@@ -1,7 +1,7 @@
 //! Operations, refusals, purposes and kinds of data, in words.
 
 use banyan_domain::CommandName;
-use banyan_domain::directory::EntryKind;
+use banyan_domain::sharing::directory::EntryKind;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::AccessEntry;
 
@@ -71,8 +71,8 @@ pub(crate) fn data(language: Language, name: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::directory::SharedField;
     use banyan_domain::indexes::Measure;
+    use banyan_domain::sharing::directory::SharedField;
     use banyan_service::health::Check;
     use banyan_service::operation::ROWS;
     use banyan_wire::errors::Kind;

@@ -2,7 +2,7 @@
 //! confirm, or if its own command cannot take a whole family.
 
 use banyan_domain::CommandName;
-use banyan_domain::limits::HOUSEHOLD_MEMBERS_MAX;
+use banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use banyan_wire::errors::Code;
 use banyan_wire::person::place_from_wire;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use axum::extract::{Multipart, State};
 use axum::response::{Html, IntoResponse as _};
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::import_id;

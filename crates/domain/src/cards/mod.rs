@@ -10,6 +10,7 @@ mod existing;
 mod identity;
 mod law;
 pub(crate) mod retention;
+pub(crate) mod rules;
 pub(crate) mod signer;
 mod state;
 

@@ -7,6 +7,7 @@ pub(crate) mod book;
 pub(crate) mod name_forms;
 mod quality;
 pub(crate) mod rows;
+pub(crate) mod rules;
 pub(crate) mod search;
 mod term;
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::hash;
-use crate::persons::entered::as_entered;
+use crate::civil::entered::as_entered;
 use crate::values::letters::lower;
 use crate::values::order::order_as_number;
 use crate::{

@@ -2,8 +2,8 @@
 //!
 //! The day of the paper selects the law. Nobody was asked for an e-mail address in 2021, so that a form of that year has none.
 
-use crate::persons::fields::{FIELDS, FieldInfo};
-use crate::persons::record::PersonData;
+use crate::person::fields::{FIELDS, FieldInfo};
+use crate::person::record::PersonData;
 use crate::values::codes::coded;
 use crate::values::date::CalendarDate;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::persons::record::PersonData;
+use crate::person::record::PersonData;
 use crate::units::UnitsOn;
 use crate::values::places::{AreaCode, DistrictCode, Place, ProvinceCode, WardCode};
 

@@ -5,14 +5,14 @@
 
 use std::fmt;
 
+use crate::civil::link::{Link, LinkEnding, RelationshipRole};
 use crate::internal::{Fault, reasons};
-use crate::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
-use crate::persons::link::{Link, LinkEnding, RelationshipRole};
-use crate::persons::record::{Household, RelatedPerson};
+use crate::person::record::{Household, RelatedPerson};
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{HouseholdId, PersonId, Timestamp, VersionNumber};
+use crate::values::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
 use crate::values::places::Place;
 use crate::values::text::Text;
 
@@ -205,7 +205,7 @@ pub struct HouseholdVersion {
     pub version: VersionNumber,
     /// Where: the permanent residence of all members whom an office has registered.
     pub place: Place,
-    /// In the order in which they came. Of those who live there are at most [`HOUSEHOLD_MEMBERS_MAX`](crate::limits::HOUSEHOLD_MEMBERS_MAX), and nobody once
+    /// In the order in which they came. Of those who live there are at most [`HOUSEHOLD_MEMBERS_MAX`](crate::values::limits::HOUSEHOLD_MEMBERS_MAX), and nobody once
     /// all have left.
     pub members: Vec<Member>,
     /// While there is no head, the one who died or left. Unknown if that was below feature level 4.

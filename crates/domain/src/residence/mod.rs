@@ -1,5 +1,8 @@
-//! Households, domiciles and short stays.
+//! Households, domiciles, stays and moves.
 
+pub(crate) mod command;
 pub(crate) mod domicile;
 pub(crate) mod household;
+pub mod moves;
+pub(crate) mod rules;
 pub(crate) mod short_stay;

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::command::provenance::Provenance;
+use crate::engine::command::provenance::Provenance;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, StayId, Timestamp, VersionNumber};
 use crate::values::places::Place;

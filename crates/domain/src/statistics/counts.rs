@@ -82,15 +82,15 @@ pub type Counts = Vec<(Cell, u32)>;
 /// Something that adds one to a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fact {
-    pub(super) locality: Locality,
-    pub(super) period: Period,
+    pub(crate) locality: Locality,
+    pub(crate) period: Period,
     /// The cell.
     pub cell: Cell,
 }
 
 impl Fact {
     /// The departure and the arrival of a move, if it leads to another province.
-    pub(super) fn flow(from: Locality, to: Locality, year: u16) -> Option<[Self; 2]> {
+    pub(crate) fn flow(from: Locality, to: Locality, year: u16) -> Option<[Self; 2]> {
         let origin = Scope::Locality(from).province()?;
         let destination = Scope::Locality(to).province()?;
         if origin == destination {
@@ -136,7 +136,7 @@ impl Fact {
         Self::event(place, data.birth_date.year(), Cell::Births)
     }
 
-    pub(super) fn event(locality: Locality, year: u16, cell: Cell) -> Option<Self> {
+    pub(crate) fn event(locality: Locality, year: u16, cell: Cell) -> Option<Self> {
         let period = Period::Events(year);
         (year >= FIRST_YEAR).then_some(Self {
             locality,
@@ -146,6 +146,6 @@ impl Fact {
     }
 }
 
-pub(super) fn locality(place: &Place) -> Locality {
+pub(crate) fn locality(place: &Place) -> Locality {
     Locality::of(place, &Place::default())
 }

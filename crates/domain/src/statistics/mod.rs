@@ -3,14 +3,13 @@
 //! Counts are keyed by addresses as written and by birth year, so neither a reform nor a new year
 //! changes a stored value. A report resolves both when it is read.
 
-pub(crate) mod census;
-mod counts;
-mod legacy;
-mod movements;
+pub(crate) mod counts;
 mod report;
+pub(crate) mod rules;
+pub(crate) mod state;
 
-use census::Census;
+pub use crate::legacy::level_2::counts::Home;
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Period, RowKey, Scope};
-pub use legacy::Home;
-pub use movements::Movement;
 pub use report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
+use state::census::Census;
+pub use state::movements::Movement;

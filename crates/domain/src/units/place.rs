@@ -1,8 +1,8 @@
 //! Places, as the lists have them: a place keeps the codes that somebody wrote, and no date.
 
 use super::{Edition, UnitsOn, level};
-use crate::persons::pin::Pin;
-use crate::persons::record::Finding;
+use crate::person::pin::Pin;
+use crate::person::record::Finding;
 use crate::values::codes::FindingCode;
 use crate::values::date::CalendarDate;
 use crate::values::places::{AreaCode, Place, ProvinceCode};

@@ -5,10 +5,10 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use super::{Edition, Life, Units, level};
-use crate::command::provenance::Provenance;
-use crate::limits::{REFORM_UNITS_MAX, UNIT_NAME_CHARS_MAX};
+use crate::engine::command::provenance::Provenance;
 use crate::values::codes::coded;
 use crate::values::date::CalendarDate;
+use crate::values::limits::{REFORM_UNITS_MAX, UNIT_NAME_CHARS_MAX};
 use crate::values::places::{AreaCode, CountryCode, CountryNumber};
 use crate::values::text::Text;
 

@@ -5,7 +5,7 @@
 use std::fmt;
 
 use crate::internal::{FaultReason, reasons};
-use crate::limits::EMAIL_BYTES_MAX;
+use crate::values::limits::EMAIL_BYTES_MAX;
 
 /// Digits of an international number, with those of the country (ITU-T E.164).
 const DIGITS: std::ops::RangeInclusive<usize> = 8..=15;

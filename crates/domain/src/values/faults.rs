@@ -178,7 +178,7 @@ impl Display for Fault {
 mod tests {
     use super::*;
     use crate::Text;
-    use crate::reasons::{AT_MOST, EMPTY, ONE_OF, TOO_LONG, UNIT_MERGED};
+    use crate::values::reasons::{AT_MOST, EMPTY, ONE_OF, TOO_LONG, UNIT_MERGED};
 
     #[test]
     fn a_parser_gives_a_code_and_its_message() {

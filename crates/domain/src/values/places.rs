@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::internal::{FaultReason, reasons};
-use crate::limits::PLACE_DETAIL_CHARS_MAX;
+use crate::values::limits::PLACE_DETAIL_CHARS_MAX;
 use crate::values::text::Text;
 
 macro_rules! digits {

@@ -9,8 +9,8 @@ use unicode_normalization::{
 };
 
 use crate::internal::{FaultReason, reasons};
-use crate::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
 use crate::values::letters::is_space;
+use crate::values::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
 
 /// Normalises a text: NFC, white space trimmed and folded to single spaces.
 ///

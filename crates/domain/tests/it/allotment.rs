@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::limits::{BUCKET_NUMBERS, BUCKET_PAGES, PAGE_NUMBERS, PIN_TRIES_MAX};
+use banyan_domain::engine::rules as apply;
+use banyan_domain::values::limits::{BUCKET_NUMBERS, BUCKET_PAGES, PAGE_NUMBERS, PIN_TRIES_MAX};
 use banyan_domain::{
     BirthDate, LookUp, MemoryView, Mutation, OverlayView, PersonId, Pin, PinBucket, PinPage,
-    ProvinceCode, Rejection, Sex, View, apply,
+    ProvinceCode, Rejection, Sex, View,
 };
 use proptest::prelude::*;
 

@@ -1,9 +1,9 @@
 //! The two-officer rule for biometric searches.
 
-use banyan_domain::directory::DirectoryRule::{
+use banyan_domain::sharing::directory::DirectoryRule::{
     self, AlreadyApproved, ApprovalsFull, NotApproved, SecondOfficer,
 };
-use banyan_domain::directory::{
+use banyan_domain::sharing::directory::{
     Approval, ApprovalCommand, Details, DirectoryChange, Entry, Officer, Organisation,
 };
 use banyan_domain::{Actor, Command, Principal, Rejection, Role, Text, Timestamp, VersionNumber};

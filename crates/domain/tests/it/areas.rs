@@ -1,6 +1,6 @@
 //! Which places put a record into a registrar's area.
 
-use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Place, Role, Sex, TemporaryStay, WardCode,
 };

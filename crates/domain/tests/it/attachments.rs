@@ -1,10 +1,10 @@
 //! The rules of scans.
 
-use banyan_domain::attachments::{
+use banyan_domain::law::policy::Denial;
+use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentRule as Rule, AttachmentStep as Step, AttachmentView as _, Hour,
     PER_EVENT_MAX, ScanFile, ScanFormat, Upload,
 };
-use banyan_domain::policy::Denial;
 use banyan_domain::{
     Command, Duplicate, DuplicateStep, FeatureLevel, PersonId, Reason, Rejection, RelationshipKind,
     Sex, VersionNumber,

@@ -9,7 +9,7 @@ mod signers;
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::*;
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::statistics::{Period, Report, RowKey};
 use banyan_domain::*;
 use proptest::prelude::*;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::policy::{Action, Denial, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Resource, decide};
 use banyan_domain::{
     Actor, CalendarDate, CommandName, HouseholdVersion, MemoryView, PersonData, PersonId,
     PersonVersion, Place, Relation, Residence, ResidenceEnding, Sex, TemporaryStay, View as _,

@@ -1,6 +1,6 @@
 //! Who may link whom, and what holds of all links.
 
-use banyan_domain::policy::{Action, Denial, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Resource, decide};
 use banyan_domain::{
     CommandName, CountryCode, LifeStatus, Link, MemoryView, Nationalities, PersonVersion,
     RelationshipRole, Sex, View as _,

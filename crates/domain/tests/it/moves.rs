@@ -1,7 +1,9 @@
 //! Move requests. Steps use the words of [`crate::story`], separated by `; `.
 
-use banyan_domain::moves::MoveState::{self, Completed, Lapsed, Open, Refused, Withdrawn};
-use banyan_domain::moves::{MoveView as _, MoverState};
+use banyan_domain::residence::moves::MoveState::{
+    self, Completed, Lapsed, Open, Refused, Withdrawn,
+};
+use banyan_domain::residence::moves::{MoveView as _, MoverState};
 use banyan_domain::{CalendarDate, PersonVersion, View as _};
 
 use crate::story::Registry;

@@ -1,8 +1,8 @@
 //! Queued commands take effect at most once, and are judged by their intake time.
 
-use banyan_domain::limits::KEYS_STORED_MAX;
+use banyan_domain::law::policy::authorise;
 use banyan_domain::outbox::{self, Hold, Queued, Receipt, Tracking};
-use banyan_domain::policy::authorise;
+use banyan_domain::values::limits::KEYS_STORED_MAX;
 use banyan_domain::{
     AbsenceCase, AnnulDeath, CalendarDate, Command, Counters, Duplicate, DuplicateStep, Envelope,
     FeatureLevel, Finding, IdempotencyKey, Mutation, NotifyStay, Outcome, PersonId, Pin, Reason,

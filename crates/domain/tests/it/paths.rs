@@ -1,7 +1,8 @@
 //! The field that a rejection names is the path of the command, the same that a fault of the request would name.
 
+use banyan_domain::engine::rules as apply;
 use banyan_domain::{
-    Command, CorrectPerson, MemoryView, PlaceProblem, Rejection, Sex, Text, VersionNumber, apply,
+    Command, CorrectPerson, MemoryView, PlaceProblem, Rejection, Sex, Text, VersionNumber,
 };
 
 use crate::fixtures::{

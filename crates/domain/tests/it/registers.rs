@@ -255,7 +255,9 @@ fn every_register_answers_every_operation() {
 
 #[test]
 fn verify_finds_a_missing_or_stray_index_entry() {
-    use banyan_domain::directory::DirectoryKey::{Alias, Attachments, OpenCorrection, OpenMove};
+    use banyan_domain::sharing::directory::DirectoryKey::{
+        Alias, Attachments, OpenCorrection, OpenMove,
+    };
     use banyan_domain::{PersonId, View as _};
     for (enter, key) in [
         ("complain", OpenCorrection as fn(_) -> _),

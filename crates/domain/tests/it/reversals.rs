@@ -532,7 +532,7 @@ fn a_reform_is_withdrawn_until_it_is_in_force() {
 #[test]
 fn a_request_shows_that_its_move_was_taken_back() {
     use banyan_domain::internal::is_move_taken_back;
-    use banyan_domain::moves::MoveView as _;
+    use banyan_domain::residence::moves::MoveView as _;
     let registry = story(
         "RequestMove; members: $other HEAD; place: 40/412/16669
         RevertEvent; pin: $other; event: RequestMove
@@ -561,7 +561,7 @@ fn a_feed_of_deaths_stops_following_a_person_whose_death_is_annulled() {
         areas: &[],
         kinds: &[banyan_domain::EventKind::DeathRecorded].into(),
         declined: &[].into(),
-        released: &banyan_domain::directory::SharedField::ALL
+        released: &banyan_domain::sharing::directory::SharedField::ALL
             .iter()
             .copied()
             .collect(),

@@ -1,6 +1,6 @@
 //! Who may list whom: the rows of the policy about scans.
 
-use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, ProvinceCode, Role, Sex};
 
 use crate::fixtures::{actor, centre, person, province, today, units};

@@ -1,6 +1,6 @@
 //! One number for each citizen (Law 59/2014 Art. 12): registrars give none to those who must have one.
 
-use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{AreaCode, CommandName, Role, Sex};
 
 use crate::fixtures::{actor, centre, person, province, units};

@@ -53,6 +53,7 @@ mod residence;
 #[path = "story/timeline.rs"]
 mod timeline;
 
+use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     AllotPin, AnnulDeath, ApplyContext, CalendarDate, Command, CommandHead, CommandName,
     CorrectPerson, CountryCode, DocumentKind, DocumentNumber, Duplicate, DuplicateStep, EndLink,
@@ -61,12 +62,12 @@ use banyan_domain::{
     PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
     RecordDeath, ReestablishPin, ReformNumber, RegisterBirth, RegisterPerson, RelatedPerson,
     Relation, RelationshipKind, RevertEvent, RevertStep, Sex, SourceDocument, Text, Timestamp,
-    Transition, VersionNumber, View as _, VoidStep, WithdrawReform, apply, expire, migrate,
+    Transition, VersionNumber, View as _, VoidStep, WithdrawReform, expire, migrate,
 };
 
 use banyan_domain::internal::{EventEffect, Standing, migrate_to};
-use banyan_domain::limits::KEYS_STORED_MAX;
-use banyan_domain::moves::MoveAnswer;
+use banyan_domain::residence::moves::MoveAnswer;
+use banyan_domain::values::limits::KEYS_STORED_MAX;
 
 use crate::fixtures::{birth_of, given_out, person, usual, usual_actor};
 use crate::told::{outcome, told};

@@ -111,7 +111,10 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
             Mutation::DropOutcome { .. } => indexes.push("-answer"),
             Mutation::CountFullPages { .. } => indexes.push("+full page"),
             Mutation::CountPage { .. }
-            | Mutation::SetDirectory(banyan_domain::directory::DirectoryKey::Import(..), _)
+            | Mutation::SetDirectory(
+                banyan_domain::sharing::directory::DirectoryKey::Import(..),
+                _,
+            )
             | Mutation::AddTerm { .. }
             | Mutation::SetSearchEntry(..)
             | Mutation::CountQuality { .. }

@@ -4,8 +4,8 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
 use banyan_domain::cards::{CardKey, CardValue};
-use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::indexes::{QualityCounts, Term};
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     Cmnd, Counters, Features, FormKey, HouseholdId, HouseholdVersion, IdempotencyKey, Locality,

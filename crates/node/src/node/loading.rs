@@ -10,7 +10,7 @@ use std::io;
 use banyan_consensus::Member;
 use banyan_consensus::loading::{self, LoadError};
 use banyan_domain::internal::{RowDoubt, RowKey};
-use banyan_domain::policy::Authorised;
+use banyan_domain::law::policy::Authorised;
 use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
 use banyan_domain::{CalendarDate, View as _};
 use banyan_service::clock::{Clock as _, SystemClock};

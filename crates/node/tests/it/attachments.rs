@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use banyan_domain::attachments::BYTES_MAX;
+use banyan_domain::registers::attachments::BYTES_MAX;
 use banyan_issuance::images::generated;
 use banyan_wire::json::token;
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! Who may call what: a table of authorised and unauthorised actors over every method and route.
 
-use banyan_domain::policy::Action;
+use banyan_domain::law::policy::Action;
 use banyan_node::edge::authorisation::{Access, GRPC};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::GetPersonRequest;

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use banyan_consensus::{Clock, SystemClock};
 use banyan_domain::Timestamp;
-use banyan_domain::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
+use banyan_domain::values::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{Outcome, SubmitRequest};

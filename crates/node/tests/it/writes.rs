@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use banyan_consensus::{Clock as _, SystemClock};
-use banyan_domain::limits::KEY_WINDOW_MS;
+use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{CalendarDate, Timestamp};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::v1::change_members_request::Change;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{PersonId, Role, View as _, ViewFault};
 use banyan_storage::{AccessTerm, ReadView};
 use banyan_wire::internal_v1::{AccessSegment, StoredAccess};

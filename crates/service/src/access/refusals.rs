@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banyan_consensus::DiskSpace;
-use banyan_domain::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind};
 use banyan_domain::{Actor, PersonRef, Role, Text};
 use banyan_storage::{AppendError, Pending};
 use banyan_wire::errors::{Code, Kind};

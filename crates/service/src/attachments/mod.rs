@@ -4,7 +4,7 @@ pub(crate) mod read;
 mod reference;
 pub(crate) mod upload;
 
-use banyan_domain::policy::Action;
+use banyan_domain::law::policy::Action;
 use banyan_domain::{PersonRef, PersonVersion, Rejection};
 use banyan_wire::errors::rejected_to_wire;
 use banyan_wire::v1::ErrorDetail;

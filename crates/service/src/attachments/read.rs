@@ -1,9 +1,9 @@
 //! Lists and returns scans. Both are logged as reads of the person.
 
-use banyan_domain::attachments::{
+use banyan_domain::law::policy::{Action, Denial, Fields, decide};
+use banyan_domain::registers::attachments::{
     Attachment, AttachmentId, AttachmentRule, AttachmentView as _, resource,
 };
-use banyan_domain::policy::{Action, Denial, Fields, decide};
 use banyan_domain::{Actor, CommandName, PersonVersion, Role, View as _};
 use banyan_wire::attachments::object_name;
 use banyan_wire::person::provenance_to_wire;

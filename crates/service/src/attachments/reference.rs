@@ -1,7 +1,7 @@
 //! Resolves an event by its record key, so that a link to its scans needs no PIN.
 
-use banyan_domain::attachments::{AttachmentView as _, resource};
-use banyan_domain::policy::{Action, Fields, decide};
+use banyan_domain::law::policy::{Action, Fields, decide};
+use banyan_domain::registers::attachments::{AttachmentView as _, resource};
 use banyan_domain::{
     Actor, CalendarDate, FeatureLevel, PersonId, PersonRef, Provenance, Timestamp, VersionNumber,
     View as _,

@@ -2,12 +2,12 @@
 
 use banyan_card::image::paper::{Format, Refusal};
 use banyan_card::internal::check_paper;
-use banyan_domain::attachments::{
+use banyan_domain::internal::Fault;
+use banyan_domain::law::policy::{Action, decide};
+use banyan_domain::registers::attachments::{
     AttachmentRule, AttachmentView as _, BYTES_MAX, Hour, ScanFile, ScanFormat, Upload, obstacle,
     resource,
 };
-use banyan_domain::internal::Fault;
-use banyan_domain::policy::{Action, decide};
 use banyan_domain::{CommandName, FeatureLevel, Rejection, Timestamp, VersionNumber, View as _};
 use banyan_wire::attachments::object_name;
 use banyan_wire::cards::given;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::{Backlog, BiometricFinding, Card, CardId, CardView as _};
-use banyan_domain::drafts::DraftView as _;
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{PersonId, Pin, Role, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::cards::{finding_to_wire, given};

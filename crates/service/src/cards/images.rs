@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use banyan_card::image::{self, Kind};
 use banyan_card::internal::{self as decoder, DecoderUnavailable};
-use banyan_domain::attachments::AttachmentStep;
 use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
 use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::registers::attachments::AttachmentStep;
 use banyan_domain::{Command, Envelope, Rejection, Role, View as _};
 use banyan_objects::{Error, Objects};
 use banyan_wire::attachments;

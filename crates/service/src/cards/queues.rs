@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
-use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::{Area, Fault, FaultReason, Feature, SignerId, WorkQueue, reasons};
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
     AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, View as _, ViewFault,
 };

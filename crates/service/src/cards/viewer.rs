@@ -4,7 +4,7 @@ use banyan_domain::cards::{
     BiometricStop, Card, CardState, CardValidity, CardView as _, MatchingMode,
 };
 use banyan_domain::internal::has_revoked_signer;
-use banyan_domain::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::limits::BATCH_COMMANDS_MAX;
-use banyan_domain::policy::{Authorised, Denial, authorise};
+use banyan_domain::law::policy::{Authorised, Denial, authorise};
+use banyan_domain::values::limits::BATCH_COMMANDS_MAX;
 use banyan_domain::{Actor, CalendarDate, CommandName, Envelope, FeatureLevel, ImportId, UnitsOn};
 use banyan_wire::command::{command_from_wire, fingerprint, key_from_wire};
 use banyan_wire::errors::{Code, fault_to_wire};

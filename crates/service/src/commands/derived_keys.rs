@@ -3,8 +3,8 @@
 //! A key consists of the day, the number of rejected attempts on that day and a hash of the
 //! request. Any node can therefore find an earlier outcome among the replicated ones.
 
-use banyan_domain::directory::{DirectoryKey, DirectoryView as _};
-use banyan_domain::limits::KEY_WINDOW_MS;
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryView as _};
+use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{
     Accepted, FeatureLevel, IdempotencyKey, MadeVersion, PersonId, Principal, StoredOutcome,
     Timestamp, Verdict, VersionNumber, View, ViewFault, dated_key,

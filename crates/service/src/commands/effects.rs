@@ -1,9 +1,9 @@
 //! What a command does to other records, households and cards, as far as a caller may see it.
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardValue, CardView as _};
-use banyan_domain::directory::DirectoryValue;
-use banyan_domain::moves::MoveState;
-use banyan_domain::policy::{Action, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Fields, Resource, decide};
+use banyan_domain::residence::moves::MoveState;
+use banyan_domain::sharing::directory::DirectoryValue;
 use banyan_domain::{
     Accepted, Actor, CalendarDate, CommandName, Envelope, Finding, HouseholdVersion, Mutation,
     Outcome, PersonId, PersonRef, PersonVersion, UnitsOn, View as _, ViewFault,

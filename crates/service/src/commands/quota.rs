@@ -215,8 +215,8 @@ impl Service {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::directory::EntryId;
-    use banyan_domain::drafts::ReservePin;
+    use banyan_domain::sharing::directory::EntryId;
+    use banyan_domain::sharing::drafts::ReservePin;
     use banyan_domain::{
         Actor, BirthDate, CommandHead, DocumentKind, DocumentNumber, FeatureLevel, Fingerprint,
         LegalBasis, NodeId, Office, Place, Position, ProvinceCode, Role, Sex, SourceDocument,

@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use banyan_consensus::ProposeError;
-use banyan_domain::directory::{
+use banyan_domain::engine::rules as apply;
+use banyan_domain::law::policy::Authorised;
+use banyan_domain::sharing::directory::{
     DirectoryKey, DirectoryValue, DirectoryView as _, EntryId, EntryKind,
 };
-use banyan_domain::policy::Authorised;
 use banyan_domain::{
     ApplyContext, AreaCode, CalendarDate, Command, Envelope, IdempotencyKey, KeyValidity, Mutation,
     Numbering, Outcome, PersonId, Position, Rejection, Timestamp, VersionNumber, View as _,
-    ViewFault, apply,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -604,7 +605,7 @@ fn allots(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
+    use banyan_domain::values::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Issues a confirmation. It is a logged read; nothing is stored.
 
-use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::law::policy::{Action, Denial, Fields};
 use banyan_domain::{CalendarDate, Pin, Timestamp};
 use banyan_wire::confirmation::Claim;
 use banyan_wire::errors::Code;

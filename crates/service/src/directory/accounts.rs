@@ -1,7 +1,7 @@
 //! Checks each caller against the replicated directory.
 
-use banyan_domain::directory::{Details, DirectoryView as _, EntryId, EntryKind, Subject};
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
+use banyan_domain::sharing::directory::{Details, DirectoryView as _, EntryId, EntryKind, Subject};
 use banyan_domain::{
     Actor, CalendarDate, FeatureLevel, PersonId, PersonRef, Pin, Principal, Role, Timestamp,
     View as _, ViewFault,

@@ -1,7 +1,7 @@
 //! Compares what an agency claims about a person with the record.
 
-use banyan_domain::directory::SharedField as Field;
 use banyan_domain::internal::{Doubt, DoubtCause, Fault, PlaceOf, Reading};
+use banyan_domain::sharing::directory::SharedField as Field;
 use banyan_domain::{
     AreaCode, Cmnd, CountryCode, FIELDS, FieldInfo, FieldKind, FieldValue, PersonField,
     PersonVersion, Pin, Place, UnitsOn, View, ViewFault, fold,

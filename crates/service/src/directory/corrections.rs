@@ -1,9 +1,9 @@
 //! Lists correction requests: a person's own, or an office's open tasks.
 
-use banyan_domain::directory::{Correction, DirectoryView as _};
-use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::{Area, WorkQueue};
-use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::law::policy::{Action, Denial, Fields};
+use banyan_domain::sharing::directory::{Correction, DirectoryView as _};
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{Actor, PersonId, PersonVersion, Pin, View as _};
 use banyan_storage::internal::WorkRange;
 use banyan_wire::cards::given;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use banyan_domain::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind};
 use banyan_domain::{Principal, Role, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 

@@ -2,7 +2,7 @@
 
 use banyan_document::{Kind, Subject};
 use banyan_domain::internal::{addresses_agree, has_parental_access, kept_record, parent_bars};
-use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::law::policy::{Action, Denial, Fields};
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Place, RelationshipRole as Tie,
     View as _, ViewFault,

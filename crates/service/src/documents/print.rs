@@ -4,7 +4,7 @@ use banyan_card::sheet::{Cell, Sheet};
 use banyan_document::words::Language::{self, English, Vietnamese};
 use banyan_document::words::lines;
 use banyan_document::{Claims, SLIP};
-use banyan_domain::directory::EntryKind;
+use banyan_domain::sharing::directory::EntryKind;
 use banyan_domain::{CalendarDate, Principal, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;

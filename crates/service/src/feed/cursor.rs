@@ -7,8 +7,8 @@
 //! reform makes that untrue, the cursor is `SEQUENCE-FROM.TO.RECORD-MARK`; see [`FeedUnits`].
 //! `RECORD` is the second half of the record's alias, and the first half is mixed into the mark.
 
-use banyan_domain::drafts::{default_alias, record_of_alias};
 use banyan_domain::internal::{FaultReason, Feature, edition_of};
+use banyan_domain::sharing::drafts::{default_alias, record_of_alias};
 use banyan_domain::{
     CalendarDate, Event, EventSequence, PersonId, ReformNumber, View as _, ViewFault,
 };

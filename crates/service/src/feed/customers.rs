@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::directory::SharedField;
 use banyan_domain::internal::{Fault, Feature};
-use banyan_domain::policy::is_at_home;
+use banyan_domain::law::policy::is_at_home;
+use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{
     CalendarDate, EventKind, LifeStatus, PersonId, PersonVersion, Pin, Text, Timestamp, View,
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::directory::{DirectoryView as _, EntryKind, FeedGrant, SharedField};
+use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind, FeedGrant, SharedField};
 use banyan_domain::{AreaCode, EventKind, Role};
 use banyan_wire::cards::given;
 use banyan_wire::directory::entry_id;

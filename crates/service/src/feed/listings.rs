@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_domain::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::internal::{EventLog as _, Fault, Feature, reasons};
+use banyan_domain::sharing::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::{
     CalendarDate, Command, Envelope, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp,
     View as _, ViewFault,
@@ -201,7 +201,7 @@ fn any_list(
     faults.none(())?;
     let unknown =
         |field| ErrorDetail::invalid_fields(&[Fault::new(field, "is not in the directory")]);
-    let kind = banyan_domain::directory::EntryKind::Organisation;
+    let kind = banyan_domain::sharing::directory::EntryKind::Organisation;
     if service
         .directory_title(kind, &request.organisation)
         .is_none()

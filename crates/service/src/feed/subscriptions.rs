@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::internal::{Fault, Feature, edition_of};
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{FeatureLevel, Role, View};
 use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{FeedName, StoredSubscription, feed_update::Change};

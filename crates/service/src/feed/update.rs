@@ -1,6 +1,6 @@
 //! Commits a change to subscriptions or topics by compare-and-set.
 
-use banyan_domain::limits::PURPOSE_CHARS_MAX;
+use banyan_domain::values::limits::PURPOSE_CHARS_MAX;
 use banyan_domain::{FeatureLevel, Text};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{FeedUpdate, feed_update::Change};

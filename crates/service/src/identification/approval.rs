@@ -1,6 +1,6 @@
 //! Checks and commits the commands that give and use an approval.
 
-use banyan_domain::directory::{Approval, ApprovalCommand, DirectoryRule};
+use banyan_domain::sharing::directory::{Approval, ApprovalCommand, DirectoryRule};
 use banyan_domain::{IdempotencyKey, Rejection, Timestamp, View as _};
 use banyan_wire::directory::approval_to_kind;
 use banyan_wire::errors::{Code, code_of_rejection};

@@ -3,9 +3,9 @@
 use std::sync::PoisonError;
 
 use banyan_domain::cards::Hash;
-use banyan_domain::directory::{Approval, ApprovalCommand};
-use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::read;
+use banyan_domain::sharing::directory::{Approval, ApprovalCommand};
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{IdempotencyKey, PersonId, Principal, Text, Timestamp, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::command::key_from_wire;

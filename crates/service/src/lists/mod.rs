@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::internal::RowTerms;
-use banyan_domain::policy::Authorised;
+use banyan_domain::law::policy::Authorised;
 use banyan_domain::{Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;

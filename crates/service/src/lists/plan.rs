@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banyan_domain::internal::{Classifier, RowClass, RowContext, RowTerms, correction_key};
-use banyan_domain::policy::{Action, Authorised, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::{
     Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
     PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_domain::policy::{Action, Resource, decide};
+use banyan_domain::law::policy::{Action, Resource, decide};
 use banyan_domain::{CommandName, Role, Units};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;

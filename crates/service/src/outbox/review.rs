@@ -1,6 +1,6 @@
 //! Retries and withdraws items. Both work while the node is cut off.
 
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{IdempotencyKey, Reason, Timestamp};
 use banyan_outbox::{Item, Refusal, Reviewer};
 use banyan_wire::v1::{self, ErrorDetail};

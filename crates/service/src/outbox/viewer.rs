@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use banyan_domain::indexes::Term;
+use banyan_domain::law::policy::{Action, Denial, Fields};
 use banyan_domain::outbox::{Receipt, Tracking, receipt, sees};
-use banyan_domain::policy::{Action, Denial, Fields};
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, View as _, ViewFault,
 };

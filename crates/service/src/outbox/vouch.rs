@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::BarrierError;
-use banyan_domain::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::law::policy::authorise;
 use banyan_domain::outbox::{Hold, Queued, receipt};
-use banyan_domain::policy::authorise;
+use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind};
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, Command, Envelope, NodeId, Outcome, PersonId, Rejection,
     Timestamp,

@@ -2,7 +2,7 @@
 //! most of a node's work, and is answered without decoding the record.
 
 use banyan_domain::internal::may_be_unsettled_in;
-use banyan_domain::policy::{Action, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{Actor, Pin, Role, Text, UnitsOn};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;

@@ -1,8 +1,8 @@
 //! Finds persons: exact matches nationwide, and approximate ones within the caller's area.
 
 use banyan_domain::internal::NameForm;
-use banyan_domain::limits::FIND_LIMIT_MAX;
-use banyan_domain::policy::{Action, Fields};
+use banyan_domain::law::policy::{Action, Fields};
+use banyan_domain::values::limits::FIND_LIMIT_MAX;
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, Cmnd, FeatureLevel, PersonName, PersonVersion, Pin, View,
     ViewFault,

@@ -6,8 +6,8 @@
 //! person, or one person's versions); what is longer runs on a thread of storage (`batch_get`).
 
 use banyan_domain::internal::entered_by;
-use banyan_domain::limits::HISTORY_PAGE_MAX;
-use banyan_domain::policy::{Action, Denial, Fields};
+use banyan_domain::law::policy::{Action, Denial, Fields};
+use banyan_domain::values::limits::HISTORY_PAGE_MAX;
 use banyan_domain::{
     CalendarDate, Cmnd, PersonRef, PersonVersion, Timestamp, VersionNumber, ViewFault,
 };

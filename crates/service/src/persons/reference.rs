@@ -1,6 +1,6 @@
 //! Resolves record keys, so that a link to a person needs no PIN.
 
-use banyan_domain::policy::{Action, Fields};
+use banyan_domain::law::policy::{Action, Fields};
 use banyan_domain::{Actor, CalendarDate, PersonId, PersonRef, Timestamp, View as _};
 use banyan_wire::v1::ErrorDetail;
 

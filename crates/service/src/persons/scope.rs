@@ -4,8 +4,8 @@ use std::sync::OnceLock;
 
 use banyan_domain::internal::household_number;
 use banyan_domain::internal::{Area, Fault, FaultReason, may_settle, reasons};
-use banyan_domain::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
-use banyan_domain::policy::Resource;
+use banyan_domain::law::policy::Resource;
+use banyan_domain::values::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::{
     AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, LifeStatus, Locality, PersonId,
     PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use banyan_consensus::DiskSpace;
-use banyan_domain::limits::PURPOSE_CHARS_MAX;
+use banyan_domain::values::limits::PURPOSE_CHARS_MAX;
 use banyan_domain::{Actor, PersonId, Pin, Text, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::{BarrierError, ReadLevel, ReadRefusal, Snapshots, TooStale};
-use banyan_domain::directory::Terms;
+use banyan_domain::sharing::directory::Terms;
 use banyan_domain::{CalendarDate, Position, Timestamp, UnitsOn, View as _, ViewFault};
 use banyan_storage::{FaultCell, ReadView};
 use banyan_wire::errors::Code;

@@ -1,6 +1,6 @@
 //! An agency's purposes: which it may state, and how long each hides a read from the citizen.
 
-use banyan_domain::directory::{
+use banyan_domain::sharing::directory::{
     Details, DirectoryView as _, Entry, EntryId, EntryKind, EntryVersion, Purpose, Terms,
 };
 use banyan_domain::{Role, VersionNumber, ViewFault};

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 
 use banyan_domain::cards::CardState;
 use banyan_domain::internal::{Area, WorkItem, WorkQueue, is_task_for};
-use banyan_domain::limits::YEAR_MIN;
+use banyan_domain::values::limits::YEAR_MIN;
 use banyan_domain::{AreaCode, CalendarDate, Locality, TaskKind};
 use banyan_storage::ReadView;
 use banyan_storage::internal::WorkRange;

@@ -5,9 +5,9 @@ mod index;
 mod query;
 mod sources;
 
-use banyan_domain::drafts::DraftView as _;
 use banyan_domain::internal::fingerprint_duplicate;
-use banyan_domain::policy::Action;
+use banyan_domain::law::policy::Action;
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{PersonId, View as _};
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use tokio::time::Instant;

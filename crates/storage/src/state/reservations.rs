@@ -10,9 +10,9 @@
 use std::ops::Range;
 
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
-use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryKind};
 use banyan_domain::internal::Feature;
-use banyan_domain::moves::MoveView as _;
+use banyan_domain::residence::moves::MoveView as _;
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue, EntryKind};
 use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};
 use banyan_wire::record::feed::{Prints, Succession};
 use rocksdb::WriteOptions;

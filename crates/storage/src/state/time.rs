@@ -3,7 +3,7 @@
 //! While the time was ahead, outcomes were dropped whose keys a rewind makes current again. A
 //! rewind therefore stores a floor, below which a key without an outcome stays expired.
 
-use banyan_domain::limits::KEY_AHEAD_MAX_MS;
+use banyan_domain::values::limits::KEY_AHEAD_MAX_MS;
 use banyan_domain::{
     AuditRecord, FeatureLevel, IdempotencyKey, KeyValidity, Timestamp, View as _, ViewFault,
 };

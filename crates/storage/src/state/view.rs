@@ -31,8 +31,8 @@ use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use banyan_domain::cards::{CardKey, CardValue};
-use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::indexes::{QualityCounts, Term};
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::statistics::{Counts, RowKey};
 use banyan_domain::{
     AuditRecord, BirthDate, Cmnd, Counters, Event, EventSequence, Features, FormKey, HouseholdId,

@@ -1,7 +1,7 @@
 //! The integrity check of drafts.
 
-use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryId};
-use banyan_domain::drafts::{Draft, DraftKind, DraftVersion};
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue, EntryId};
+use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftVersion};
 use banyan_domain::{Pin, VersionNumber};
 use banyan_storage::{Invariant, StateView, schema};
 use banyan_wire::record::encode_directory_value;

@@ -1,7 +1,7 @@
 //! The stored form and the integrity check of outbox receipts.
 
-use banyan_domain::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::outbox::{self, Hold, Receipt, Tracking};
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::{
     AuthorisedScope, CommandName, Fingerprint, Rejection, StoredOutcome, Timestamp, Verdict,
     VersionNumber,

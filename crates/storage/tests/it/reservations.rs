@@ -1,6 +1,6 @@
 //! PINs and numbers from history that a restore discards are never allotted again.
 
-use banyan_domain::moves::MoveView as _;
+use banyan_domain::residence::moves::MoveView as _;
 use banyan_domain::{Timestamp, View as _};
 use banyan_storage::Series;
 

@@ -115,7 +115,9 @@ pub(crate) fn compare_encoded(view: &ReadView) {
         compare_redacted(view, &encoded.parts().unwrap(), &whole);
         let expected = banyan_wire::person::person_version_to_wire(&whole);
         let parts = encoded.parts().unwrap();
-        let bytes = parts.to_wire(banyan_domain::policy::Fields::All).unwrap();
+        let bytes = parts
+            .to_wire(banyan_domain::law::policy::Fields::All)
+            .unwrap();
         assert_eq!(parts.pin(), expected.pin);
         assert_eq!(prost::Message::decode(&bytes[..]), Ok(expected));
         Ok(())
@@ -128,7 +130,7 @@ fn compare_redacted(
     parts: &banyan_wire::record::VersionParts<'_>,
     whole: &PersonVersion,
 ) {
-    use banyan_domain::policy::{Action, Fields, Resource, decide};
+    use banyan_domain::law::policy::{Action, Fields, Resource, decide};
     use banyan_domain::{AreaCode, CalendarDate, Role};
 
     let bytes = parts.to_wire(Fields::Identity).unwrap();

@@ -13,7 +13,7 @@ use crate::person::{date_to_wire, place_to_wire, read_date, read_place, read_pla
 use crate::v1::{self, command::Kind};
 
 /// Members that a command may name beside the head.
-const OTHERS_MAX: usize = banyan_domain::limits::HOUSEHOLD_MEMBERS_MAX - 1;
+const OTHERS_MAX: usize = banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX - 1;
 
 pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command, Faults> {
     let mut gather = Gather::default();

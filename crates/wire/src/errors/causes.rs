@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Display};
 
 use banyan_domain::internal::FaultReason;
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{EntryRef, Rejection, UnitFault};
 
 use super::Code;

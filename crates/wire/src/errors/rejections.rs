@@ -1,6 +1,6 @@
 //! The public error code of each rejection of the domain.
 
-use banyan_domain::policy::Denial;
+use banyan_domain::law::policy::Denial;
 use banyan_domain::{Rejection, RevertRule};
 
 use super::{Code, causes};

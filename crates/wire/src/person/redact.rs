@@ -1,7 +1,7 @@
 //! Redacts a decoded version. [`crate::record::VersionParts`] does the same for a stored one.
 
 use banyan_domain::PersonVersion;
-use banyan_domain::policy::Fields;
+use banyan_domain::law::policy::Fields;
 
 use super::{person_version_to_wire, select};
 use crate::v1;

@@ -1,8 +1,8 @@
 //! The stored form of drafts and aliases.
 
 use banyan_domain::PersonId;
-use banyan_domain::directory::{DirectoryValue, EntryId};
-use banyan_domain::drafts::DraftVersion;
+use banyan_domain::sharing::directory::{DirectoryValue, EntryId};
+use banyan_domain::sharing::drafts::DraftVersion;
 use prost::Message as _;
 
 use super::{DecodeError, decode, read_provenance, stored_provenance};

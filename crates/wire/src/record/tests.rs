@@ -1,8 +1,8 @@
 //! Records decode to what was encoded.
 
 use banyan_domain::cards::{CardRule, CardState};
+use banyan_domain::law::policy::Denial;
 use banyan_domain::law::{Item, Rule};
-use banyan_domain::policy::Denial;
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef,
     LegalBasis, MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule,
@@ -29,13 +29,13 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
             rules: vec![Rule::MarriageAge, Rule::OneSpouse],
         },
         Rejection::DirectoryRefused {
-            rule: banyan_domain::directory::DirectoryRule::SubjectTaken,
+            rule: banyan_domain::sharing::directory::DirectoryRule::SubjectTaken,
         },
         Rejection::VoidRefused {
             rule: banyan_domain::VoidRule::Touched,
         },
         Rejection::MoveRefused {
-            rule: banyan_domain::moves::MoveRule::Pending,
+            rule: banyan_domain::residence::moves::MoveRule::Pending,
             field: "members[1].pin".into(),
         },
         Rejection::RevertRefused {
@@ -61,7 +61,7 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
         Rejection::Held {
             hold: banyan_domain::outbox::Hold::Withdrawn,
         },
-        banyan_domain::attachments::AttachmentRule::EventFull.into(),
+        banyan_domain::registers::attachments::AttachmentRule::EventFull.into(),
         Rejection::CardRefused {
             rule: CardRule::State,
             state: Some(CardState::Captured),

@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use banyan_domain::policy::{Fields, Resource};
+use banyan_domain::law::policy::{Fields, Resource};
 use banyan_domain::{
     CalendarDate, CountryCode, DeathKind, DistrictCode, FIELDS, FieldInfo, FindingCode, LifeStatus,
     PersonField, PersonId, Place, ProvinceCode, TemporaryStay, VersionNumber, WardCode,

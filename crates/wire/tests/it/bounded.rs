@@ -3,7 +3,7 @@
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-use banyan_domain::limits::{BATCH_COMMANDS_MAX, HOUSEHOLD_MEMBERS_MAX};
+use banyan_domain::values::limits::{BATCH_COMMANDS_MAX, HOUSEHOLD_MEMBERS_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX, check};
 use banyan_wire::command::command_to_wire;
 use banyan_wire::errors::{self, Code};

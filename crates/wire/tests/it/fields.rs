@@ -1,6 +1,6 @@
 //! The field table agrees with the protocol, and generic access reaches every field.
 
-use banyan_domain::policy::Fields;
+use banyan_domain::law::policy::Fields;
 use banyan_domain::{FIELDS, FieldKind, differing};
 use banyan_wire::person::{
     Entry, Slot, drop_empty, person_data_to_wire, places_mut, select, slot, take_birth,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::policy::{Action, Fields, Resource, decide};
+use banyan_domain::law::policy::{Action, Fields, Resource, decide};
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, Finding, FindingCode, LifeStatus, PersonData, PersonVersion,
     Place, Reform, Role, TemporaryStay, UnitChange, Units,

@@ -5,10 +5,10 @@ use super::{Fault, Tree};
 
 /// The files that assign levels to rules, commands and migrations.
 const TABLES: &[&str] = &[
-    "crates/domain/src/apply/migration.rs",
-    "crates/domain/src/command/metadata.rs",
-    "crates/domain/src/state/features.rs",
-    "crates/domain/src/state/gates.rs",
+    "crates/domain/src/legacy/migration.rs",
+    "crates/domain/src/engine/command/metadata.rs",
+    "crates/domain/src/engine/features.rs",
+    "crates/domain/src/engine/gates.rs",
 ];
 
 pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
@@ -23,7 +23,7 @@ pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
                 !path.starts_with("crates/domain/src/apply/") && rest.starts_with(['2', '3'])
             };
             if !line.split("RELEASE_0_").skip(1).all(is_exempt) {
-                let rule = "names a release's level: use a Feature from domain/src/state/gates.rs";
+                let rule = "names a release's level: use a Feature from domain/src/engine/gates.rs";
                 faults.push(Fault::at(path, index + 1, rule));
             }
         }
@@ -40,8 +40,8 @@ mod tests {
         for (path, level, faults) in [
             ("crates/service/src/feed.rs", "RELEASE_0_4", 1),
             ("crates/service/src/feed.rs", "RELEASE_0_3", 0),
-            ("crates/domain/src/apply/death.rs", "RELEASE_0_3", 1),
-            ("crates/domain/src/state/gates.rs", "RELEASE_0_4", 0),
+            ("crates/domain/src/civil/rules/death.rs", "RELEASE_0_3", 1),
+            ("crates/domain/src/engine/gates.rs", "RELEASE_0_4", 0),
             ("crates/domain/tests/it/cards.rs", "RELEASE_0_4", 0),
         ] {
             assert_eq!(check(&Tree::of(&[(path, level)])).len(), faults, "{path}");

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banyan_consensus::Clock as _;
-use banyan_domain::limits::KEY_WINDOW_MS;
 use banyan_domain::outbox::{Tracking, receipt};
+use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{
     Actor, CalendarDate, Envelope, IdempotencyKey, NodeId, Principal, Reason, Role, Timestamp,
     View as _,

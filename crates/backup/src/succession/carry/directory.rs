@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::directory::{
+use banyan_domain::sharing::directory::{
     Details, DirectoryView as _, Entry, EntryKind, EntryVersion, FeedGrant, Officer, Purpose, Terms,
 };
 use banyan_domain::{Role, Timestamp, ViewFault};
@@ -137,7 +137,7 @@ pub(super) fn describe(own: Option<&Entry>, entry: &Entry) -> String {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::directory::EntryId;
+    use banyan_domain::sharing::directory::EntryId;
 
     use super::*;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_domain::limits::KEY_AHEAD_MAX_MS;
+use banyan_domain::values::limits::KEY_AHEAD_MAX_MS;
 use banyan_operator::cluster::{access, wait_for};
 use banyan_wire::v1::StatusResponse;
 use clap::Args;

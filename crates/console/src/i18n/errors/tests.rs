@@ -6,11 +6,12 @@ mod pin;
 use std::fmt::Debug;
 use std::path::Path;
 
-use banyan_domain::policy::Denial;
-use banyan_domain::{
-    MergeObstacle, Rejection, Text, UnitProblem, VoidRule, attachments, cards, directory, law,
-    moves, reasons,
-};
+use banyan_domain::law::policy::Denial;
+use banyan_domain::registers::attachments;
+use banyan_domain::residence::moves;
+use banyan_domain::sharing::directory;
+use banyan_domain::values::reasons;
+use banyan_domain::{MergeObstacle, Rejection, Text, UnitProblem, VoidRule, cards, law};
 use banyan_wire::errors::{Kind, rejected_to_wire};
 
 use super::*;

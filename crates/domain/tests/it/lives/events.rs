@@ -3,7 +3,7 @@
 use banyan_domain::CommandName::{self, *};
 use banyan_domain::RelationshipRole::{self, Child, ClosedRecord, MayBeSame, Parent, Spouse};
 use banyan_domain::cards::CardState;
-use banyan_domain::moves::{MoveState, MoveView as _};
+use banyan_domain::residence::moves::{MoveState, MoveView as _};
 use banyan_domain::{CalendarDate, MemoryView, PersonVersion, Pin, Sex};
 
 use super::town::{BIRTHPLACE, Town, WARDS, kin, links};

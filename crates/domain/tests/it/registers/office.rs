@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::attachments::{
-    AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
-};
 use banyan_domain::cards::{
     BiometricFinding, CaptureRef, CardCommand, CardId, CardStep, ExistingCard, FindingKind,
     MatchResult, ReviewDecision,
 };
-use banyan_domain::directory::{CorrectionCommand, CorrectionStep, EntryId};
-use banyan_domain::drafts::{Draft, DraftKind};
 use banyan_domain::internal::{
     WorkEntry, WorkQueue, affected_records, open_work, verify_registers,
 };
+use banyan_domain::registers::attachments::{
+    AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
+};
+use banyan_domain::sharing::directory::{CorrectionCommand, CorrectionStep, EntryId};
+use banyan_domain::sharing::drafts::{Draft, DraftKind};
 use banyan_domain::{
     Command, CommandName, DocumentKind, Envelope, FeatureLevel, MemoryView, PersonId,
     PersonVersion, Principal, Reason, Rejection, RevertEvent, RevertStep, Role, Timestamp,

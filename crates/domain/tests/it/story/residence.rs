@@ -1,6 +1,6 @@
 //! Commands of a story about where somebody lives.
 
-use banyan_domain::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
+use banyan_domain::residence::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, CommandName, EndResidence, EndStay, JoinHousehold, NewMember,
     NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding, StayId,

@@ -26,8 +26,8 @@
 //! | 0xc4 | tracking number 10 | the same, for a queueable command that was accepted directly |
 //! | 0xc5 | person 8, day as `yyyy-mm-dd` | the latest short stay that began on that day |
 
-use banyan_domain::directory::DirectoryKey;
-use banyan_domain::moves::MoveList;
+use banyan_domain::residence::moves::MoveList;
+use banyan_domain::sharing::directory::DirectoryKey;
 use banyan_domain::{AreaCode, PersonId, Timestamp};
 
 pub(in crate::state) use super::tags::{

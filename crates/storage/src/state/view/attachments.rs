@@ -1,7 +1,7 @@
 //! Range reads of scans.
 
 use banyan_domain::ViewFault;
-use banyan_domain::attachments::{Attachment, AttachmentId, Hour};
+use banyan_domain::registers::attachments::{Attachment, AttachmentId, Hour};
 use banyan_wire::record::decode_attachment;
 
 use super::{StateView, fault};

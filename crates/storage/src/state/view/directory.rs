@@ -1,6 +1,6 @@
 //! Range reads of the directory.
 
-use banyan_domain::directory::{DirectoryKey, DirectoryValue, EntryKind, EntryVersion};
+use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue, EntryKind, EntryVersion};
 use banyan_domain::{Locality, PersonId, ViewFault};
 use banyan_wire::record::{decode_directory_entry, decode_directory_value};
 

@@ -1,7 +1,7 @@
 //! Range reads of drafts.
 
 use banyan_domain::ViewFault;
-use banyan_domain::drafts::{DraftKind, DraftVersion};
+use banyan_domain::sharing::drafts::{DraftKind, DraftVersion};
 use banyan_wire::record::decode_draft;
 
 use super::{StateView, fault};

@@ -1,6 +1,6 @@
 //! The list of imports.
 
-use banyan_domain::directory::DirectoryKey;
+use banyan_domain::sharing::directory::DirectoryKey;
 use banyan_domain::{AreaCode, PersonId, ViewFault};
 
 use super::{StateView, fault};

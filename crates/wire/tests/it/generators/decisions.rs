@@ -1,7 +1,7 @@
 //! What was decided: refusals, stored outcomes, audit records.
 
+use banyan_domain::law::policy::Denial;
 use banyan_domain::law::{Item, Rule};
-use banyan_domain::policy::Denial;
 use banyan_domain::{
     AuditRecord, AuthorisedScope, CommandName, Contradiction, DeathKind, Decision, DocumentKind,
     Fingerprint, LegalBasis, MadeStay, MergeObstacle, PersonId, PlaceProblem, Position,

@@ -1,9 +1,9 @@
 //! Commands about records as such: duplicates, officers, voiding, and persons without one.
 
-use banyan_domain::attachments::{
+use banyan_domain::internal::{Amendment, Revision};
+use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
 };
-use banyan_domain::internal::{Amendment, Revision};
 use banyan_domain::{
     BirthDate, Command, CountryCode, Duplicate, DuplicateStep, EndNamedMarriage, ImportId,
     LinkEnding, NameForeigner, NameOfficer, PersonField, Principal, RecordUnidentifiedDeath,

@@ -1,6 +1,6 @@
 //! Households, residences and the commands about them.
 
-use banyan_domain::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
+use banyan_domain::residence::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, HouseholdId, HouseholdVersion,
     JoinHousehold, Member, NewMember, NotifyStay, PersonId, RegisterHousehold, RegisterStay,

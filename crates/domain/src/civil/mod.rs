@@ -1,0 +1,6 @@
+//! Civil status: births, deaths, and the links that make a family.
+
+pub(crate) mod entered;
+pub(crate) mod link;
+pub(crate) mod rules;
+pub(crate) mod unregistered;

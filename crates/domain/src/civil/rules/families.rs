@@ -1,0 +1,330 @@
+//! Derives families from entered facts (ADR 0048).
+//!
+//! A command only enters facts: a form, a link, a ruling, a death or a merge. [`follow`] then
+//! derives the links, marital status, relatives and household of everybody affected. A court comes
+//! before an office, and an office before a form. Forms that disagree give a finding.
+
+mod close_marriages;
+pub(crate) mod dates;
+mod derive;
+mod entry;
+mod household;
+mod marriages;
+mod members;
+mod nationality;
+mod parents;
+
+pub(crate) use members::{lacks_number, listed_tie};
+pub(crate) use nationality::lacks_nationality;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::naming;
+use crate::engine::rules::change::{Change, Staged};
+use crate::engine::rules::work::{Work, history};
+use crate::indexes::Term;
+use crate::internal::{Feature, Standing};
+use crate::legacy::level_3::families;
+use crate::legacy::migration::Repair;
+use crate::values::limits::NAMED_BY_MAX;
+use crate::{
+    CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
+    Pin, Rejection, RelatedPerson, VersionNumber, View, ViewFault,
+};
+
+/// A record's position in [`Change::records`].
+pub(crate) type At = usize;
+
+/// A change while the families of its records are brought up to date.
+pub(crate) struct Family<'a, V> {
+    work: &'a Work<'a, V>,
+    change: &'a mut Change,
+    /// The number of records that the command itself changed. They come first.
+    given: usize,
+    /// Records to compare again with those that they name.
+    pending: Vec<At>,
+    /// The heads under each term read so far. Linking changes no form's household or address.
+    heads: BTreeMap<Term, Vec<household::Head>>,
+    /// Whether records are opened when they are staged.
+    is_open: bool,
+    /// One entry for each opened record.
+    open: Vec<derive::Open>,
+    /// Records to derive.
+    queue: VecDeque<At>,
+    /// Records that need a version even if their derived values stay.
+    restated: Vec<At>,
+}
+
+/// Adds the effects of a command on families, or refuses a value that the derivation overrules.
+pub(crate) fn follow<V: View>(
+    work: &Work<'_, V>,
+    change: &mut Change,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    if change.records.is_empty() {
+        Ok(Ok(()))
+    } else if work.has(Feature::DerivedFamily) {
+        Family::new(work, change).follow_command()
+    } else {
+        families::follow(work, change).map(Ok)
+    }
+}
+
+/// Returns the change that makes a stored record equal to its derivation. It may have no records.
+pub(crate) fn repair<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
+    let mut change = Change::default();
+    Family::new(work, &mut change).follow_record(person)?;
+    Ok(change)
+}
+
+/// Like [`repair`], for only the value that a repair restores.
+pub(crate) fn restore<V: View>(
+    work: &Work<'_, V>,
+    person: PersonId,
+    repair: Repair,
+) -> Result<Change, ViewFault> {
+    let mut change = Change::default();
+    Family::new(work, &mut change).follow_repair(person, repair)?;
+    Ok(change)
+}
+
+/// Returns a stored version with the entered values in its data.
+pub(crate) fn opened<V: View>(
+    work: &Work<'_, V>,
+    version: &PersonVersion,
+) -> Result<PersonVersion, ViewFault> {
+    let mut version = version.clone();
+    if work.has(Feature::DerivedFamily) {
+        entry::open(work, &mut version)?;
+    }
+    Ok(version)
+}
+
+fn document_date(version: &PersonVersion) -> CalendarDate {
+    let source = &version.provenance;
+    source
+        .document
+        .issued
+        .unwrap_or_else(|| CalendarDate::in_viet_nam(source.time))
+}
+
+/// Whether a new version differs in anything that relatives' forms are compared with.
+pub(crate) fn is_changed(before: &PersonVersion, after: &PersonVersion) -> bool {
+    before.data != after.data
+        || before.death != after.death
+        || before.residence != after.residence
+        || before.is_closed() != after.is_closed()
+        || before.closed_records().count() != after.closed_records().count()
+}
+
+/// The rest of a name that may start with a title. An import cannot tell the title "Ông" from the
+/// family name.
+fn without_title(name: &PersonName) -> Option<PersonName> {
+    let full = name.full().to_lowercase();
+    let rest = ["ông ", "bà ", "cụ "]
+        .iter()
+        .find_map(|it| full.strip_prefix(it))?;
+    PersonName::parse(rest).ok()
+}
+
+impl<'a, V: View> Family<'a, V> {
+    fn new(work: &'a Work<'a, V>, change: &'a mut Change) -> Self {
+        Self {
+            work,
+            given: change.records.len(),
+            change,
+            pending: Vec::new(),
+            heads: BTreeMap::new(),
+            is_open: work.has(Feature::DerivedFamily),
+            open: Vec::new(),
+            queue: VecDeque::new(),
+            restated: Vec::new(),
+        }
+    }
+
+    /// Queues a new or changed record, and those that wait for it.
+    fn introduce(&mut self, at: At) -> Result<(), ViewFault> {
+        self.pending.push(at);
+        let Staged { before, after, .. } = &self.change.records[at];
+        let merged = after.closed_records().filter_map(|link| link.pin);
+        let mut terms: Vec<_> = after
+            .pin
+            .into_iter()
+            .chain(merged)
+            .map(Term::of_named)
+            .collect();
+        for version in before
+            .iter()
+            .chain([after])
+            .filter(|it| household::claims_headship(it))
+        {
+            terms.extend(Term::of_heads(&version.data));
+            terms.extend(Term::of_members(&version.data, &version.data.name));
+        }
+        if self.is_open
+            && before
+                .iter()
+                .any(|it| household::claims_headship(it) || household::claims_headship(after))
+        {
+            // A form may name its head by a former name or PIN.
+            let mut versions = history(self.work.view, after.person)?;
+            terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
+            versions.dedup_by(|one, other| one.data.name == other.data.name);
+            for home in before.iter().chain([after]) {
+                terms.extend(
+                    versions
+                        .iter()
+                        .filter_map(|it| Term::of_members(&home.data, &it.data.name)),
+                );
+            }
+        }
+        terms.sort_unstable();
+        terms.dedup();
+        for term in terms {
+            for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+                let waiting = self.stage(person)?;
+                self.pending.push(waiting);
+            }
+        }
+        Ok(())
+    }
+
+    /// The position of a person's next version. The record is read on first use.
+    fn stage(&mut self, person: PersonId) -> Result<At, ViewFault> {
+        let records = &mut self.change.records;
+        if let Some(at) = records.iter().position(|it| it.after.person == person) {
+            return Ok(at);
+        }
+        let before = self.work.record(person)?;
+        records.push(Staged {
+            after: self.work.successor(&before),
+            before: Some(before),
+            event: EventKind::KinChanged,
+        });
+        let at = records.len() - 1;
+        if self.is_open {
+            self.open(at)?;
+        }
+        Ok(at)
+    }
+
+    /// The person to whom a PIN leads once this change is applied.
+    fn holder(&self, pin: Pin) -> Result<Option<PersonId>, ViewFault> {
+        let bound = self.change.bound_pins().find(|(bound, _)| *bound == pin);
+        bound.map_or_else(
+            || self.work.view.person_by_pin(&pin),
+            |(_, person)| Ok(Some(person)),
+        )
+    }
+
+    /// The record under a relative's PIN, if there is one.
+    fn named(&mut self, relative: &RelatedPerson) -> Result<Option<At>, ViewFault> {
+        let holder = relative.pin.map_or(Ok(None), |pin| self.holder(pin))?;
+        holder.map(|person| self.stage(person)).transpose()
+    }
+
+    /// Whether a form's description fits a record: its present or a former name, and its old card
+    /// number if both have one.
+    fn describes(&self, relative: &RelatedPerson, at: At) -> Result<bool, ViewFault> {
+        let person = self.after(at);
+        let is_other = relative
+            .cmnd
+            .zip(person.data.cmnd)
+            .is_some_and(|(one, other)| one != other);
+        if person.is_closed()
+            || person.is_test()
+            || is_other && person.closed_records().next().is_none()
+        {
+            return Ok(false);
+        }
+        self.has_borne_name(&relative.name, at)
+    }
+
+    /// Whether a record has shown a name, even by mistake.
+    fn has_had_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
+        self.finds_name(name, at, true)
+    }
+
+    /// Whether a record has had a name, other than by an event that was taken back.
+    fn has_borne_name(&self, name: &PersonName, at: At) -> Result<bool, ViewFault> {
+        self.finds_name(name, at, false)
+    }
+
+    fn finds_name(&self, name: &PersonName, at: At, or_reverted: bool) -> Result<bool, ViewFault> {
+        let fits = |other: &PersonName| {
+            name == other
+                || naming::names_agree(name, other)
+                || without_title(name).is_some_and(|name| naming::names_agree(&name, other))
+                || without_title(other).is_some_and(|other| naming::names_agree(name, &other))
+        };
+        let person = self.after(at);
+        if fits(&person.data.name) {
+            return Ok(true);
+        } else if person.version.get() == 1 {
+            return Ok(false);
+        }
+        let versions = history(self.work.view, person.person)?;
+        let reverting = self.change.amends.as_ref().filter(|it| it.date.is_none());
+        let stands = |it: &PersonVersion| {
+            let is_it =
+                |event: &PersonVersion| (event.person, event.version) == (it.person, it.version);
+            Standing::of(it, &versions) != Standing::Reverted
+                && !reverting.is_some_and(|amends| is_it(&amends.event))
+        };
+        // An amendment brings back an earlier name, which may be that of a superseded change.
+        let counts = |it: &PersonVersion| match it.revision.amends {
+            _ if or_reverted => true,
+            None => stands(it),
+            Some(_) => versions.iter().any(|late| {
+                late.late_change
+                    .iter()
+                    .any(|data| data.name == it.data.name)
+                    && stands(late)
+            }),
+        };
+        // The oldest version of each run introduced the name.
+        let runs = versions.chunk_by(|one, other| one.data.name == other.data.name);
+        Ok(runs
+            .filter_map(<[_]>::last)
+            .any(|it| counts(it) && fits(&it.data.name)))
+    }
+
+    /// Whether the new version of a record, or any stored one, fits.
+    fn has_had(&self, at: At, fits: impl Fn(&PersonVersion) -> bool) -> Result<bool, ViewFault> {
+        let person = self.after(at);
+        Ok(fits(person)
+            || person.version.get() > 1 && history(self.work.view, person.person)?.iter().any(fits))
+    }
+
+    /// The date of the earliest document since which the record has said what it says now.
+    fn stated_on(
+        &self,
+        at: At,
+        same: fn(&PersonData, &PersonData) -> bool,
+    ) -> Result<CalendarDate, ViewFault> {
+        let after = self.after(at);
+        let mut day = document_date(after);
+        for number in (1..after.version.get()).rev() {
+            let earlier = self.work.version_at(after.person, VersionNumber(number))?;
+            if !same(&earlier.data, &after.data) {
+                break;
+            }
+            day = document_date(&earlier);
+        }
+        Ok(day)
+    }
+
+    fn flag(&mut self, at: At, code: FindingCode, field: &str) {
+        let (findings, finding) = (&mut self.after_mut(at).findings, Finding::new(code, field));
+        if !findings.contains(&finding) {
+            findings.push(finding);
+        }
+    }
+
+    fn after(&self, at: At) -> &PersonVersion {
+        &self.change.records[at].after
+    }
+
+    fn after_mut(&mut self, at: At) -> &mut PersonVersion {
+        &mut self.change.records[at].after
+    }
+}

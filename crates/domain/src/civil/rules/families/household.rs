@@ -1,0 +1,604 @@
+//! Founds the household that a head's form states, and seats the members whose forms agree.
+
+use std::sync::Arc;
+
+use super::{At, Family};
+use crate::engine::rules::change::Staged;
+use crate::engine::rules::work::history;
+use crate::indexes::Term;
+use crate::internal::Feature;
+use crate::values::address::streets_agree;
+use crate::values::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
+use crate::{
+    CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
+    PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
+    Residence, ResidenceEnding, View, ViewFault, fold,
+};
+
+pub(crate) const HEAD: &str = "household.head";
+pub(crate) const ADDRESS: &str = "permanent_residence";
+
+/// Whether the record's form says that the person heads a household.
+pub(crate) fn claims_headship(person: &PersonVersion) -> bool {
+    person
+        .data
+        .household
+        .iter()
+        .any(|it| it.relation() == Relation::Head)
+}
+
+/// A record whose form claims to head the household with some ward and number.
+pub(crate) struct Head {
+    at: At,
+    /// The folded address, if the number is short. Lists often count households from 1 in each
+    /// hamlet, so such a number does not identify one at another address.
+    only_at: Option<String>,
+}
+
+fn has_short_number(data: &PersonData) -> bool {
+    let number = data.household.as_ref().and_then(Household::number);
+    number.is_some_and(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000))
+}
+
+fn folded_address(data: &PersonData) -> Option<String> {
+    Some(fold(data.permanent_residence.detail.as_ref()?.as_str()))
+}
+
+impl<V: View> Family<'_, V> {
+    /// Gives a record the residence that its form states, or flags why it cannot have it.
+    pub(crate) fn settle_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let data = Arc::clone(&self.after(at).data);
+        match (self.after(at).residence, &data.household) {
+            (
+                Some(Residence::Ended {
+                    how: ResidenceEnding::SettledAbroad,
+                    since,
+                }),
+                _,
+            ) => {
+                self.after_mut(at).residence = Some(Residence::Emigrated { since });
+            }
+            (None, _) if data.permanent_residence.is_abroad() => {
+                let since = self.address_date(at)?;
+                self.after_mut(at).residence = Some(Residence::Emigrated { since });
+            }
+            (None, Some(_)) if data.permanent_residence.is_empty() => {
+                self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+            }
+            (None, Some(stated)) if let Some(head) = stated.head() => self.join_head(at, head)?,
+            _ if self.headed_by(at)?.is_some() && self.has_rival(at)? => {
+                self.flag(at, FindingCode::TwoHeads, "household");
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The household that a person heads according to their form. It is founded on first use.
+    fn headed_by(&mut self, at: At) -> Result<Option<HouseholdId>, ViewFault> {
+        let head = self.after(at);
+        let place = &head.data.permanent_residence;
+        if !claims_headship(head) || head.is_closed() || place.is_empty() || place.is_abroad() {
+            return Ok(None);
+        }
+        let person = head.person;
+        if head.residence.is_none() {
+            let place = place.clone();
+            let household = self.change.households.found(self.work, place);
+            self.seat(at, household)?;
+        }
+        let Some(id) = self.after(at).household() else {
+            return Ok(None);
+        };
+        // An office may have named another head since.
+        let mut members = self.change.households.of(self.work, id)?.members.iter();
+        let is_head = members.any(|it| it.person == person && it.to_head == RelationToHead::HEAD);
+        Ok(is_head.then_some(id))
+    }
+
+    /// The other records that claim to head the household with this record's ward and number.
+    fn heads_by_number(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
+        let Some(term) = Term::of_heads(&self.after(at).data) else {
+            return Ok(Vec::new());
+        };
+        if !self.heads.contains_key(&term) {
+            let heads = self.read_heads(term)?;
+            self.heads.insert(term, heads);
+        }
+        let address = folded_address(&self.after(at).data);
+        let heads = self.heads.get(&term).into_iter().flatten();
+        Ok(heads
+            .filter(|it| it.only_at.is_none() || address.is_none() || it.only_at == address)
+            .map(|it| it.at)
+            .filter(|other| *other != at && !self.after(*other).is_closed())
+            .collect())
+    }
+
+    fn read_heads(&mut self, term: Term) -> Result<Vec<Head>, ViewFault> {
+        // The index does not have this command's records yet.
+        let mut heads = Vec::from_iter(0..self.given.max(self.open.len()));
+        for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+            heads.push(self.stage(person)?);
+        }
+        heads.retain(|at| {
+            claims_headship(self.after(*at)) && Term::of_heads(&self.after(*at).data) == Some(term)
+        });
+        let head = |at| {
+            let data = &self.after(at).data;
+            let only_at = has_short_number(data)
+                .then(|| folded_address(data))
+                .flatten();
+            Head { at, only_at }
+        };
+        Ok(heads.into_iter().map(head).collect())
+    }
+
+    fn has_rival(&mut self, at: At) -> Result<bool, ViewFault> {
+        let heads = self.heads_by_number(at)?;
+        let lives = |at: At| !self.after(at).is_gone();
+        // A former head who has returned to the household is no rival.
+        let is_member = |it: At| {
+            self.work.has(Feature::DerivedFamily)
+                && self.after(it).household() == self.after(at).household()
+        };
+        Ok(lives(at) && heads.into_iter().any(|it| lives(it) && !is_member(it)))
+    }
+
+    /// Seats a member in the household of the head whom their form names.
+    fn join_head(&mut self, at: At, named: &RelatedPerson) -> Result<(), ViewFault> {
+        if let Some(household) = self.missed_household(at, named)? {
+            return self.seat(at, household);
+        }
+        let mut candidates = match named.pin {
+            Some(_) => Vec::from_iter(self.named(named)?),
+            None => self.heads_by_number(at)?,
+        };
+        if self.work.has(Feature::DerivedFamily) && named.pin.is_none() {
+            self.prefer_known_head(at, &mut candidates)?;
+        }
+        let mut head = None;
+        for candidate in candidates.iter().copied() {
+            if head.is_none() && self.describes(named, candidate)? {
+                head = Some(candidate);
+            }
+        }
+        let Some(head) = head else {
+            if !candidates.is_empty() || self.names_former_head(at, named)? {
+                self.flag(at, FindingCode::RelativeContradicted, HEAD);
+            }
+            return Ok(());
+        };
+        let (ours, theirs) = (
+            Arc::clone(&self.after(at).data),
+            Arc::clone(&self.after(head).data),
+        );
+        if theirs.household.is_none() && self.after(head).residence.is_none() {
+            // The head's form says nothing of a household: that neither confirms nor contradicts.
+            // But a merge may have kept another address than that of the form which did.
+            for closed in Vec::from_iter(self.after(head).closed_records().map(|it| it.person)) {
+                let closed = self.stage(closed)?;
+                if claims_headship(self.after(closed)) {
+                    self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+                }
+            }
+            return Ok(());
+        }
+        let numbers =
+            [&ours, &theirs].map(|it| it.household.as_ref()?.number().map(|it| fold(it.as_str())));
+        let is_other_number = matches!(numbers, [Some(one), Some(other)] if one != other);
+        let household = self.headed_by(head)?.filter(|_| !is_other_number);
+        if household.is_some()
+            && !self.is_same_commune(&ours.permanent_residence, &theirs.permanent_residence)
+        {
+            self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+        } else if let Some(household) = household
+            && self.has_room(household)?
+        {
+            self.seat(at, household)?;
+        } else if household.is_some() && self.work.has(Feature::DerivedFamily) {
+            self.flag(at, FindingCode::HouseholdFull, "household");
+            if let Some(tie) = super::listed_tie(&ours)
+                && streets_agree(&ours.permanent_residence, &theirs.permanent_residence)
+            {
+                self.enter_listed(at, head, tie);
+            }
+        } else {
+            self.flag(at, FindingCode::RelativeContradicted, HEAD);
+        }
+        Ok(())
+    }
+
+    /// Returns the household that a form would have joined but for a move that is being taken back,
+    /// if its head has moved out since.
+    fn missed_household(
+        &mut self,
+        at: At,
+        named: &RelatedPerson,
+    ) -> Result<Option<HouseholdId>, ViewFault> {
+        let reverted = self.change.amends.as_ref().filter(|it| {
+            at < self.given && it.date.is_none() && it.event.provenance.command.is_of_residence()
+        });
+        let Some(since) = reverted.map(|it| it.event.provenance.position.index) else {
+            return Ok(None);
+        };
+        let data = Arc::clone(&self.after(at).data);
+        let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
+        let heads = match (named.pin, term) {
+            (Some(pin), _) => Vec::from_iter(self.holder(pin)?),
+            (None, Some(term)) => self.work.by_term(&term, NAMED_BY_MAX)?,
+            (None, None) => Vec::new(),
+        };
+        for person in heads {
+            let versions = history(self.work.view, person)?;
+            let left = versions.windows(2).find(|it| {
+                it[0].provenance.position.index > since
+                    && it[0].official_residence().is_some()
+                    && it[1].has_residence_from_form()
+                    && Term::of_heads(&it[1].data) == term
+            });
+            let Some(id) = left.and_then(|it| it[1].household()) else {
+                continue;
+            };
+            let (head, now) = (self.stage(person)?, self.work.household(id)?);
+            if now.former_head == Some(person)
+                && self.describes(named, head)?
+                && self.is_same_commune(place, &now.place)
+                && streets_agree(place, &now.place)
+                && self.has_room(id)?
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Of several heads with one name and number, puts the one first whom the form has matched
+    /// before, even if that one's address has been corrected since.
+    fn prefer_known_head(&mut self, at: At, heads: &mut Vec<At>) -> Result<(), ViewFault> {
+        let number = |it: &PersonVersion| it.data.household.as_ref()?.number().cloned();
+        let mut known = Vec::new();
+        for listed in self.after(at).listed().to_vec() {
+            let head = self.stage(listed.head)?;
+            if !heads.is_empty()
+                && claims_headship(self.after(head))
+                && number(self.after(head)) == number(self.after(at))
+            {
+                known.push(head);
+            }
+        }
+        heads.extend(&known);
+        if heads.len() > 1 {
+            let mut versions = history(self.work.view, self.after(at).person)?;
+            versions.reverse();
+            versions.dedup_by_key(|it| it.household());
+            versions.retain(|it| it.provenance.command != CommandName::MergeRecords);
+            let home = versions.iter().rev().find_map(PersonVersion::household);
+            heads.sort_by_key(|it| {
+                let head = self.after(*it);
+                (
+                    !known.contains(it),
+                    home.is_none() || head.household() != home,
+                    head.person,
+                )
+            });
+        }
+        Ok(())
+    }
+
+    /// Whether the household with a form's ward and number once had a head from forms.
+    fn names_former_head(&mut self, at: At, named: &RelatedPerson) -> Result<bool, ViewFault> {
+        if self.work.has(Feature::DerivedFamily)
+            && named.pin.is_none()
+            && let Some(term) = Term::of_heads(&self.after(at).data)
+        {
+            for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+                let head = self.resolve(person)?;
+                let stays = !self.after(head).is_closed()
+                    && claims_headship(self.after(head))
+                    && Term::of_heads(&self.after(head).data) == Some(term);
+                // A wrong correction may have put the head there for a moment.
+                let was_there = |it: &PersonVersion| {
+                    !matches!(
+                        it.provenance.command,
+                        CommandName::CorrectPerson | CommandName::RequestRevert
+                    ) && Term::of_heads(&it.data) == Some(term)
+                };
+                if !stays
+                    && history(self.work.view, person)?.iter().any(was_there)
+                    && (!has_short_number(&self.after(at).data)
+                        || self.has_borne_name(&named.name, head)?)
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether the head whom a waiting form names has died or was voided.
+    pub(crate) fn has_lost_head(
+        &mut self,
+        at: At,
+        named: &RelatedPerson,
+    ) -> Result<bool, ViewFault> {
+        let mut heads = Vec::from_iter(self.named(named)?);
+        if named.pin.is_none()
+            && let Some(term) = Term::of_heads(&self.after(at).data)
+        {
+            heads.extend(self.read_heads(term)?.iter().map(|it| it.at));
+        }
+        let mut is_lost = false;
+        for head in heads {
+            if self.after(head).merged_into().is_none() && self.has_borne_name(&named.name, head)? {
+                if !self.after(head).is_gone() {
+                    return Ok(false);
+                }
+                is_lost = true;
+            }
+        }
+        Ok(is_lost)
+    }
+
+    fn is_correction(&self) -> bool {
+        matches!(self.work.envelope.command, Command::CorrectPerson(_))
+            || self.change.reverts(CommandName::CorrectPerson)
+    }
+
+    /// Seats a member again whose correction is taken back, although the head may have left since.
+    pub(crate) fn return_to_household(&mut self, at: At) -> Result<(), ViewFault> {
+        if self.after(at).data.household.is_none() || !self.is_correction() {
+            return Ok(());
+        }
+        // The wrong correction may have given a former head a household of their own.
+        if let Some(own) = self.after(at).household()
+            && self.change.households.of(self.work, own)?.members.len() > 1
+        {
+            return Ok(());
+        }
+        let after = self.after(at);
+        let versions = history(self.work.view, after.person)?;
+        let is_same = |it: &PersonVersion| {
+            let households = [it.stating(PersonField::Household), &it.data];
+            it.residence.is_some()
+                && it.household() != after.household()
+                && households
+                    .iter()
+                    .any(|it| it.household == after.data.household)
+                && self.is_same_commune(
+                    &it.data.permanent_residence,
+                    &after.data.permanent_residence,
+                )
+        };
+        let left = versions.windows(2).find(|it| is_same(&it[1]));
+        let left = left.filter(|it| {
+            it[0].provenance.command == CommandName::CorrectPerson
+                && it[0].entered.iter().any(|it| !it.is_derived)
+        });
+        let Some((residence, id)) = left.and_then(|it| it[1].residence.zip(it[1].household()))
+        else {
+            return Ok(());
+        };
+        let household = self.change.households.of(self.work, id)?.clone();
+        if self.is_same_commune(&household.place, &self.after(at).data.permanent_residence)
+            && self.has_room(id)?
+        {
+            self.unseat(at)?;
+            let after = &mut self.change.records[at].after;
+            after.residence = Some(residence);
+            self.change.households.reenter(self.work, after)?;
+        }
+        Ok(())
+    }
+
+    fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
+        let household = self.change.households.of(self.work, household)?;
+        if self.work.has(Feature::DerivedFamily) {
+            // A form does not take the place of a member whose death may be annulled.
+            return Ok(household.members.len() < HOUSEHOLD_MEMBERS_MAX);
+        }
+        Ok(household.living().count() < HOUSEHOLD_MEMBERS_MAX
+            && household.members.len() < 2 * HOUSEHOLD_MEMBERS_MAX)
+    }
+
+    fn seat(&mut self, at: At, household: HouseholdId) -> Result<(), ViewFault> {
+        let since = self.address_date(at)?;
+        let after = &mut self.change.records[at].after;
+        let Some(to_head) = after.data.household.as_ref().map(RelationToHead::stated) else {
+            return Ok(());
+        };
+        after.residence = Some(Residence::Registered { household, since });
+        self.change.households.enter(self.work, after, to_head)
+    }
+
+    pub(crate) fn unseat(&mut self, at: At) -> Result<(), ViewFault> {
+        let after = &mut self.change.records[at].after;
+        self.change.households.leave(self.work, after)?;
+        after.residence = None;
+        self.pending.push(at);
+        Ok(())
+    }
+
+    /// Unseats the members whom only forms put into a head's household, and returns them.
+    fn release(&mut self, head: At, household: HouseholdId) -> Result<Vec<At>, ViewFault> {
+        let mut released = Vec::new();
+        for member in self
+            .change
+            .households
+            .of(self.work, household)?
+            .members
+            .clone()
+        {
+            let at = self.stage(member.person)?;
+            // A parting leaves those whose forms name an earlier head, or whom the merge did not bring.
+            let named = self
+                .after(at)
+                .data
+                .household
+                .as_ref()
+                .and_then(Household::head);
+            if self.work.has(Feature::DerivedFamily)
+                && self.change.records[0].event == EventKind::RecordsParted
+                && self.after(head).household() == Some(household)
+                && (self.referred(named, [0, 1])?.is_none() || self.was_seated_before_merge(at)?)
+            {
+                continue;
+            }
+            if at != head && member.from_form && !self.after(at).is_closed() {
+                if self.work.has(Feature::DerivedFamily) {
+                    self.release_listed(at, head)?;
+                }
+                self.unseat(at)?;
+                released.push(at);
+            }
+        }
+        Ok(released)
+    }
+
+    /// Takes back a residence from forms that a changed record no longer supports.
+    pub(crate) fn recheck_household(&mut self, at: At) -> Result<(), ViewFault> {
+        let Staged {
+            before: Some(before),
+            after,
+            event,
+        } = &self.change.records[at]
+        else {
+            return Ok(());
+        };
+        if !before.has_residence_from_form() {
+            // A merge could not unite two households while the head had wrongly moved out.
+            if self.change.amends.is_some() && after.has_residence_from_form() {
+                for closed in Vec::from_iter(after.closed_records().map(|it| it.person)) {
+                    let closed = self.stage(closed)?;
+                    self.unite(closed, at)?;
+                }
+            }
+            return Ok(());
+        }
+        let (before, event) = (before.clone(), *event);
+        if after.is_voided() {
+            self.release_if_head(at, &before)?;
+        } else if self.is_correction() {
+            self.follow_correction(at, &before)?;
+        } else if let Some(kept) = after
+            .merged_into()
+            .filter(|_| event == EventKind::RecordsMerged)
+        {
+            let kept = self.stage(kept)?;
+            self.unite(at, kept)?;
+        } else if event == EventKind::RecordsParted && after.household() != before.household() {
+            self.release_if_head(at, &before)?;
+        } else if let Some(kept) = before.merged_into().filter(|_| claims_headship(&before)) {
+            // Parted heads get their own members back.
+            let kept = self.stage(kept)?;
+            self.release_if_head(kept, &self.after(kept).clone())?;
+        }
+        Ok(())
+    }
+
+    /// Releases the members, if the person heads their household both by form and in fact.
+    fn release_if_head(&mut self, at: At, seated: &PersonVersion) -> Result<Vec<At>, ViewFault> {
+        let Some(id) = seated.household().filter(|_| claims_headship(seated)) else {
+            return Ok(Vec::new());
+        };
+        let head = self.change.households.of(self.work, id)?.head();
+        if head.is_some_and(|head| head != seated.person) {
+            return Ok(Vec::new());
+        }
+        // A form can still claim a household whose appointed head left below level 4.
+        let stored = self.work.view.household(id)?;
+        let mut seats = stored.iter().flat_map(|it| &it.members);
+        if self.work.has(Feature::DerivedFamily)
+            && head.is_none()
+            && seats.any(|it| it.person == seated.person && it.to_head != RelationToHead::HEAD)
+        {
+            return Ok(Vec::new());
+        }
+        if self.work.has(Feature::DerivedFamily)
+            && let Some(last) = self.change.households.of(self.work, id)?.last_head()
+            && last != seated.person
+            && self.stage(last)? >= self.given.min(2)
+            && self.resolve(last)? != at
+        {
+            // An office has appointed another head since.
+            return Ok(Vec::new());
+        }
+        self.release(at, id)
+    }
+
+    fn follow_correction(&mut self, at: At, before: &PersonVersion) -> Result<(), ViewFault> {
+        let after = self.after(at);
+        let (old, new) = (
+            &before.data.permanent_residence,
+            after.data.permanent_residence.clone(),
+        );
+        let Some(id) = before.household() else {
+            return if new.is_abroad() {
+                Ok(())
+            } else {
+                self.unseat(at)
+            };
+        };
+        let is_head = claims_headship(before) && claims_headship(after);
+        let statement = |it: &PersonVersion| {
+            let household = it.data.household.as_ref()?;
+            Some((
+                household.number().cloned(),
+                RelationToHead::stated(household),
+                household.head().cloned(),
+            ))
+        };
+        let is_restated = !is_head && statement(before) != statement(after);
+        let is_derived = self.work.has(Feature::DerivedFamily);
+        if is_derived && !is_restated && self.work.units.province_of(&new).is_some() {
+            let household = self.change.households.of(self.work, id)?;
+            let is_owner = household.last_head() == Some(before.person)
+                && streets_agree(old, &household.place);
+            if is_owner && *old != new {
+                self.readdress(id, old, &new)?;
+            } else if !self.is_same_commune(old, &new) {
+                self.unseat(at)?;
+            }
+            return Ok(());
+        }
+        if !self.is_same_commune(old, &new) || is_restated {
+            self.release_if_head(at, before)?;
+            return self.unseat(at);
+        }
+        let household = self.change.households.of(self.work, id)?;
+        if is_head && !is_derived && household.members.iter().all(|member| member.from_form) {
+            household.place = new;
+        }
+        Ok(())
+    }
+
+    /// Moves the members of a closed head's household to the one that the kept record heads.
+    fn unite(&mut self, closed: At, kept: At) -> Result<(), ViewFault> {
+        let seated = self.after(closed).clone();
+        let place = &self.after(kept).data.permanent_residence;
+        if self.is_same_commune(place, &seated.data.permanent_residence)
+            && let Some(household) = self
+                .headed_by(kept)?
+                .filter(|it| Some(*it) != seated.household())
+        {
+            for member in self.release_if_head(closed, &seated)? {
+                if !claims_headship(self.after(member)) && self.has_room(household)? {
+                    self.seat(member, household)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn is_same_commune(&self, one: &Place, other: &Place) -> bool {
+        let units = |place| Locality::of(place, place);
+        !other.is_empty()
+            && !other.is_abroad()
+            && (units(one) == units(other) || self.work.units.is_same_commune(one, other))
+    }
+
+    fn address_date(&self, at: At) -> Result<CalendarDate, ViewFault> {
+        self.stated_on(at, |one, other| {
+            one.permanent_residence == other.permanent_residence
+        })
+    }
+}

@@ -1,0 +1,3 @@
+//! Statistics as levels 2 and 3 count them.
+
+pub(crate) mod counts;

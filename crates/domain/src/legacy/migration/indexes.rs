@@ -1,0 +1,39 @@
+//! Adds the search entries and terms of feature level 4, and files certificates under their years.
+
+use std::ops::Range;
+
+use crate::engine::rules::work::history;
+use crate::indexes::SearchKey;
+use crate::indexes::rules::Indexer;
+use crate::internal::{Feature, all_data, document_key, search_entries};
+use crate::{Mutation, PersonId, View, ViewFault};
+
+/// Migrates a range of records. The result must be applied before any new version of them.
+pub(super) fn migrate(view: &impl View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
+    let (units, mut mutations) = (view.units()?, Vec::new());
+    let mut indexer = Indexer::new(view);
+    for person in persons.map(PersonId) {
+        let versions = history(view, person)?;
+        let Some((newest, earlier)) = versions.split_first() else {
+            continue;
+        };
+        let first = earlier.last().unwrap_or(newest);
+        let old = first.form_key(units);
+        let form = document_key(first, units, Feature::YearlyBooks.level());
+        if form != old && !newest.is_voided() {
+            mutations.push(Mutation::UnbindForm { form: old });
+            mutations.push(Mutation::BindForm { form, person });
+        }
+        if newest.is_test() {
+            continue;
+        }
+        indexer.add_row(Feature::RowTerms.level(), first)?;
+        let named = || earlier.iter().chain([newest]).flat_map(all_data);
+        let known = SearchKey::entries(newest, named());
+        let entries = search_entries(Feature::PartialNames.level(), newest, named());
+        let added = entries.into_iter().filter(|it| !known.contains_key(&it.0));
+        mutations.extend(added.map(|(key, value)| Mutation::SetSearchEntry(key, Some(value))));
+    }
+    mutations.extend(indexer.finish());
+    Ok(mutations)
+}

@@ -1,0 +1,104 @@
+//! The kinds of change that an upgrade may make to a record. `docs/changes.md` names each one.
+
+use std::collections::BTreeSet;
+
+use crate::engine::rules::work::history;
+use crate::internal::Feature;
+use crate::values::codes::coded;
+use crate::{FeatureLevel, PersonId, PersonVersion, View, ViewFault};
+
+coded! {
+    /// Why a migration has added a version to a record.
+    Repair {
+        /// A place gains the parent unit of a ward whose code was reused.
+        WardQualified = 1 "ward_qualified",
+        /// A record gains the values of one that was merged into it.
+        MergeCompleted = 2 "merge_completed",
+        /// The relatives and the household that forms name are linked.
+        FamilyLinked = 3 "family_linked",
+        /// A change that a late entry overwrote is restored.
+        ChangeRestored = 4 "change_restored",
+        /// A deletion through OSIA becomes a request to void.
+        VoidRequested = 5 "void_requested",
+        /// The family and the household are derived from the entered facts.
+        FamilyDerived = 6 "family_derived",
+        /// A registered relative shows the nationality that level 4 left out.
+        NationalityRestored = 7 "nationality_restored",
+        /// A person who waits for a household regains the number that level 4 left out.
+        HouseholdNumberRestored = 8 "household_number_restored",
+    }
+}
+
+/// Starts the document number of a migration's versions. The level follows.
+pub(super) const DOCUMENT: &str = "feature level ";
+
+impl Repair {
+    /// The level whose migration makes the repair.
+    #[must_use]
+    pub const fn level(self) -> FeatureLevel {
+        let feature = match self {
+            Self::WardQualified => Feature::DatedPlaces,
+            Self::MergeCompleted => Feature::MergeKeepsData,
+            Self::FamilyLinked => Feature::FamiliesFromForms,
+            Self::ChangeRestored => Feature::Timeline,
+            Self::VoidRequested => Feature::DeletionIsRequest,
+            Self::FamilyDerived => Feature::DerivedFamily,
+            Self::NationalityRestored => Feature::RelativeNationality,
+            Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
+        };
+        feature.level()
+    }
+
+    /// Starts the reason of the repair's versions. These texts are stored, and never change.
+    pub(crate) const fn reason(self) -> &'static str {
+        match self {
+            Self::WardQualified => "added the parent unit of a ward whose code was reused",
+            Self::MergeCompleted => "filled from ",
+            Self::FamilyLinked => "linked the relatives and household that forms name",
+            Self::ChangeRestored => "restored the change with the latest effective date",
+            Self::VoidRequested => "deleted by another system",
+            Self::FamilyDerived => "derived the family from the entered facts",
+            Self::NationalityRestored => "restored the nationality of a registered relative",
+            Self::HouseholdNumberRestored => "restored the household number of the form",
+        }
+    }
+
+    /// The reason of a version that completes the merge of `closed`.
+    pub(crate) fn completion_reason(closed: PersonId) -> String {
+        let start = Self::MergeCompleted.reason();
+        format!("{start}R{closed}, which was merged into this record")
+    }
+
+    /// The repairs that a record has had.
+    ///
+    /// # Errors
+    /// The state could not be read.
+    pub fn of_record(view: &impl View, person: PersonId) -> Result<BTreeSet<Self>, ViewFault> {
+        Ok(history(view, person)?.iter().filter_map(Self::of).collect())
+    }
+
+    /// The repair that made a version, if any.
+    #[must_use]
+    pub fn of(version: &PersonVersion) -> Option<Self> {
+        let source = &version.provenance;
+        Self::decode(
+            source.actor.principal.as_str(),
+            source.document.number.as_str(),
+            source.reason.as_ref().map_or("", |it| it.as_str()),
+        )
+    }
+
+    /// Reads a repair from a version's provenance, which is where every level has stored it.
+    #[must_use]
+    pub fn decode(principal: &str, document_number: &str, reason: &str) -> Option<Self> {
+        let level = FeatureLevel(document_number.strip_prefix(DOCUMENT)?.parse().ok()?);
+        let mut repairs = Self::ALL.iter().copied();
+        match repairs.find(|it| it.level() == level && reason.starts_with(it.reason())) {
+            // The request is made in the name of the officer who deleted the person.
+            Some(Self::VoidRequested) => Some(Self::VoidRequested),
+            _ if principal != super::PRINCIPAL => None,
+            // The relatives who follow a restored change get no reason.
+            repair => repair.or(Some(Self::FamilyDerived)),
+        }
+    }
+}

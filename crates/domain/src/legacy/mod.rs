@@ -1,0 +1,8 @@
+//! Rules that only replay old feature levels, by the level that brought them, and the migrations.
+//!
+//! What they compute must never change. Skip this folder to learn today's rules.
+
+pub(crate) mod level_1;
+pub(crate) mod level_2;
+pub(crate) mod level_3;
+pub(crate) mod migration;

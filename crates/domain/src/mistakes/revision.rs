@@ -1,0 +1,208 @@
+//! What a version says about mistakes in a history, and which of its events still count.
+
+use crate::residence::moves::{Move, MoveState};
+use crate::{
+    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonId, PersonVersion, Pin,
+    VersionNumber, View, ViewFault,
+};
+
+/// The facts that reversals need. They are empty below feature level 4.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Revision {
+    /// The earlier version that this one takes back or gives another date.
+    pub amends: Option<Amendment>,
+    /// The open request, and the version that made it. Later versions inherit it.
+    pub request: Option<(Amendment, VersionNumber)>,
+    /// The PIN by which the command named a merged person, unless it is this record's own.
+    pub entered_under: Option<Pin>,
+    /// The request to void, or the voiding, undoes the record's import. Once the record is void,
+    /// the same person may be registered under its PIN again. Later versions inherit it.
+    pub releases_pin: bool,
+}
+
+/// A change to an event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Amendment {
+    /// The version that the event made.
+    pub event: VersionNumber,
+    /// Its right date, or `None` if it is taken back.
+    pub date: Option<DeathDate>,
+}
+
+/// What has become of an event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Standing {
+    /// It counts from this day, or for all time.
+    Since(Option<CalendarDate>),
+    /// It was taken back.
+    Reverted,
+}
+
+impl Standing {
+    /// Returns the standing of `event` among a record's versions, which may come in any order.
+    pub fn of<'a>(
+        event: &PersonVersion,
+        versions: impl IntoIterator<Item = &'a PersonVersion>,
+    ) -> Self {
+        let amendments = versions
+            .into_iter()
+            .filter_map(|it| Some((it.version, it.revision.amends?)));
+        match amendments
+            .filter(|it| it.1.event == event.version)
+            .max_by_key(|it| it.0)
+        {
+            None => Self::Since(event.since),
+            Some((_, Amendment { date: None, .. })) => Self::Reverted,
+            Some((
+                _,
+                Amendment {
+                    date: Some(date), ..
+                },
+            )) => Self::Since(Some(
+                date.day()
+                    .unwrap_or_else(|| date.latest_by(event.day_entered())),
+            )),
+        }
+    }
+
+    /// Returns the event's date, if it has one and still counts.
+    #[must_use]
+    pub const fn date(self) -> Option<CalendarDate> {
+        match self {
+            Self::Since(day) => day,
+            Self::Reverted => None,
+        }
+    }
+}
+
+/// Whether a person's part in a completed move request was taken back or annulled.
+///
+/// # Errors
+/// The history cannot be read.
+pub fn is_move_taken_back(
+    view: &impl View,
+    request: &Move,
+    person: PersonId,
+) -> Result<bool, ViewFault> {
+    let (MoveState::Completed, Some(closed)) = (request.state, &request.closed) else {
+        return Ok(false);
+    };
+    let versions = crate::engine::rules::history(view, person)?;
+    Ok(versions.iter().any(|it| {
+        it.provenance.time == closed.time
+            && matches!(
+                it.provenance.command,
+                CommandName::RequestMove | CommandName::ConfirmMove
+            )
+            && Standing::of(it, &versions) == Standing::Reverted
+    }))
+}
+
+/// What an event entered into a record. This decides how it is taken back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EventEffect {
+    /// A death or disappearance. Of one that came with the registration, only the date can change.
+    Death,
+    /// A link.
+    Link,
+    /// The end of a link.
+    LinkEnd,
+    /// Values of the record's own fields.
+    Fields,
+    /// A permanent residence, or its end.
+    Residence,
+    /// The head of a household.
+    Head,
+    /// The voiding of the record.
+    Void,
+}
+
+impl EventEffect {
+    /// Returns what `made` entered, unless it only follows another record or has another reversal.
+    #[must_use]
+    pub fn of(before: Option<&PersonVersion>, made: &PersonVersion) -> Option<Self> {
+        use CommandName::*;
+        let records_death = made.death_recorded == Some(made.version);
+        let Some(before) = before else {
+            return records_death.then_some(Self::Death);
+        };
+        let changes_data = before.data != made.data || made.late_change.is_some();
+        Some(match made.provenance.command {
+            _ if !made.is_entry() || crate::engine::rules::is_upgrade(made) => return None,
+            RecordDeath if records_death => Self::Death,
+            RegisterMarriage | RecogniseParent | RegisterAdoption | AppointGuardian
+                if made.link_made().is_some() =>
+            {
+                Self::Link
+            }
+            EndMarriage | EndParentage | EndAdoption | EndGuardianship
+                if made.link_ended().is_some() =>
+            {
+                Self::LinkEnd
+            }
+            RegisterHousehold | JoinHousehold | RequestMove | ConfirmMove | EndResidence
+                if before.official_residence() != made.official_residence() =>
+            {
+                Self::Residence
+            }
+            ChangeHead if made.household().is_some() => Self::Head,
+            VoidRecord if made.is_voided() => Self::Void,
+            CorrectPerson | ChangePerson | RegisterMarriage | RecogniseParent | EndMarriage
+            | RegisterStay | DeclareAbsence | EndStay | EndAbsence | RequestMove | ConfirmMove
+                if changes_data =>
+            {
+                Self::Fields
+            }
+            _ => return None,
+        })
+    }
+
+    /// Whether the event has a date that can be corrected.
+    #[must_use]
+    pub fn is_dated(self, made: &PersonVersion) -> bool {
+        let annuls_link = made.link_ended().is_some_and(|at| made.links[at].is_void());
+        let annuls_residence =
+            made.residence.and_then(|it| it.ending()) == Some(crate::ResidenceEnding::Annulled);
+        match self {
+            Self::Death => true,
+            Self::LinkEnd => !annuls_link,
+            Self::Residence => !annuls_residence,
+            _ => made.since.is_some(),
+        }
+    }
+}
+
+impl PersonVersion {
+    /// Whether this version neither amends an event nor only follows another record.
+    pub(crate) fn is_entry(&self) -> bool {
+        self.revision.amends.is_none()
+            && self.provenance.command != CommandName::RevertEvent
+            && !self.entered.iter().any(|it| it.is_derived)
+    }
+
+    pub(crate) fn day_entered(&self) -> CalendarDate {
+        CalendarDate::in_viet_nam(self.received())
+    }
+
+    /// Returns the place of the link that an office entered with this version.
+    pub(crate) fn link_made(&self) -> Option<usize> {
+        self.links
+            .iter()
+            .position(|it| it.recorded == self.version && !it.from_forms)
+    }
+
+    /// Returns the place of the link that a ruling ended with this version.
+    pub(crate) fn link_ended(&self) -> Option<usize> {
+        let ends_now = |it: &Link| it.ended.iter().any(|end| end.recorded == self.version);
+        self.links
+            .iter()
+            .position(|it| it.is_ruled() && ends_now(it))
+    }
+}
+
+impl Link {
+    /// Whether an office's link was taken back, or lost one of its records to a void.
+    pub(crate) fn is_struck_out(&self) -> bool {
+        !self.from_forms && self.ending() == Some(LinkEnding::Corrected)
+    }
+}

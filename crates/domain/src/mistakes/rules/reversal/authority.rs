@@ -1,0 +1,142 @@
+//! Who may amend an event: an office that could annul it, with a document that could.
+
+use super::Stop;
+use super::event::Event;
+use crate::engine::rules::work::Work;
+use crate::internal::EventEffect;
+use crate::law::policy::{self, Action, Denial, Resource};
+use crate::mistakes::rules::annulment;
+use crate::registers::rules::officer;
+use crate::sharing::rules::two_officers;
+use crate::{
+    CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonVersion,
+    Rejection, Reversal, RevertEvent, RevertStep, VersionNumber, View,
+};
+
+/// Returns the command whose authority a reversal needs.
+fn annulling(effect: EventEffect, made: &PersonVersion) -> CommandName {
+    match (effect, made.provenance.command.metadata().reversal) {
+        (EventEffect::Death, _) => CommandName::AnnulDeath,
+        // A move request can also register a temporary residence.
+        (
+            EventEffect::Fields,
+            Reversal::Revert(CommandName::EndResidence) | Reversal::RevertByTwo(_),
+        ) => CommandName::EndStay,
+        (_, Reversal::Revert(command) | Reversal::RevertByTwo(command)) => command,
+        (_, Reversal::By(_) | Reversal::Never(_)) => made.provenance.command,
+    }
+}
+
+/// Checks the actor's role and area. Other areas learn nothing about the history.
+pub(super) fn of_office<V: View>(
+    work: &Work<'_, V>,
+    command: &RevertEvent,
+    current: &PersonVersion,
+    day: CalendarDate,
+) -> Result<(), Stop> {
+    let record = |data| Resource::Record { data, day };
+    let reads = work.allowed(&record(&current.data));
+    let read = |number| work.view.version_at(current.person, VersionNumber(number));
+    let (before, made) = (
+        read(command.event.get().saturating_sub(1))?,
+        read(command.event.get())?,
+    );
+    let effect = made
+        .as_ref()
+        .and_then(|it| EventEffect::of(before.as_ref(), it));
+    let (Some(made), Some(effect), RevertStep::Revert) = (&made, effect, command.step) else {
+        return Ok(reads?);
+    };
+    let (name, actor) = (annulling(effect, made), &work.envelope.actor);
+    let may = |resource: Resource<'_>| {
+        policy::decide_with(
+            work.features,
+            work.units,
+            actor,
+            Action::Submit(name),
+            &resource,
+        )
+    };
+    let before = before.as_ref().unwrap_or(made);
+    let allowed = if effect == EventEffect::Death {
+        may(annulment::judged(current, Some(made), day))
+    } else if name.is_of_links() {
+        let link = made
+            .link_made()
+            .or(made.link_ended())
+            .map(|at| &made.links[at]);
+        let nationality = before.data.spouse.as_ref().and_then(|it| it.nationality);
+        let is_foreign =
+            made.provenance.command != name || nationality.is_some_and(|it| it != CountryCode::VN);
+        may(Resource::Couple {
+            one: &current.data,
+            other: &work
+                .record(link.map_or(current.person, |it| it.person))?
+                .data,
+            abroad: link.map_or(is_foreign, |it| it.place.is_abroad()),
+            day,
+        })
+    } else if matches!(
+        made.provenance.command,
+        CommandName::EndResidence | CommandName::EndStay
+    ) && made.data.permanent_residence == current.data.permanent_residence
+    {
+        // The mistake may have taken the record out of the office's area.
+        may(record(&before.data))
+    } else if name == CommandName::CorrectPerson
+        && actor.role.area().is_some_and(|area| {
+            let mut restored = crate::PersonData::clone(&current.data);
+            let changed = crate::FIELDS
+                .iter()
+                .filter(|it| before.data.value(it.field) != made.data.value(it.field));
+            changed.for_each(|it| restored.copy_field(it.field, &before.data));
+            policy::moves(work.units, &current.data, &restored, area, day)
+        })
+    {
+        Err(Denial::HomeElsewhere)
+    } else {
+        may(record(&current.data))
+    };
+    if let Err(denial) = allowed {
+        reads?;
+        return Err(Rejection::NotAllowed { denial }.into());
+    }
+    Ok(())
+}
+
+/// Checks the document, and the officer's relation to the event and its persons.
+pub(super) fn of_officer<V: View>(
+    work: &Work<'_, V>,
+    command: &RevertEvent,
+    event: &Event,
+) -> Result<(), Stop> {
+    let (made, document) = (&event.subject().made, work.envelope.head.document.kind);
+    let name = annulling(event.effect, made);
+    let is_death = event.effect == EventEffect::Death;
+    let is_enough = document == DocumentKind::CourtDecision
+        || document.carries(name)
+            && !annulment::declared_by_court(made)
+            && (!is_death || document.annuls_death(false));
+    if !is_enough {
+        return Err(Rejection::DocumentInsufficient {
+            document,
+            command: CommandName::RevertEvent,
+        }
+        .into());
+    }
+    if is_death {
+        two_officers::may_follow(work, &made.provenance.actor.principal)??;
+    }
+    for other in event.own().skip(1) {
+        let command = RevertEvent {
+            whose: other.next.whose(),
+            ..command.clone()
+        };
+        let envelope = &Envelope {
+            command: Command::RevertEvent(Box::new(command)),
+            ..work.envelope.clone()
+        };
+        officer::may_decide(&Work { envelope, ..*work })??;
+    }
+    Ok(())
+}

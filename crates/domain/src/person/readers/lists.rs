@@ -1,0 +1,573 @@
+//! Decides who a row of an office's list is, and what it says that the registry does not know.
+//!
+//! A dry run, an import and an update all use [`Classifier::classify`]. It only reads: its caller
+//! submits the registration or correction that follows from the verdict.
+//!
+//! Two laws hold. A row that describes a registered person never registers another one, and a row
+//! never overwrites a value that was entered after the row was written. Rows of one run do not
+//! affect each other's verdicts, so a dry run finds what the run finds.
+
+mod age;
+mod content;
+mod likeness;
+mod overlay;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::internal::{Feature, as_entered};
+use crate::person::timeline::Item;
+use crate::values::codes::coded;
+use crate::{
+    AreaCode, BirthDate, CalendarDate, CommandHead, CorrectPerson, Envelope, ImportId, PersonData,
+    PersonField, PersonId, PersonName, PersonVersion, Reason, RegisterPerson, UnitsOn,
+    VersionNumber, View, ViewFault, WardCode,
+};
+use overlay::Overlay;
+
+/// Starts the number that the reader gives to a household which has none.
+pub const GENERATED_HOUSEHOLD: &str = "L-";
+
+/// The rivals of one row that are compared.
+pub const RIVALS_MAX: usize = 8;
+
+coded! {
+    /// What ties a row to a record, or to another row.
+    RowKey {
+        /// The PIN.
+        Pin = 1 "pin",
+        /// The number of the old identity card.
+        Cmnd = 2 "cmnd",
+        /// The office and form number.
+        FormNumber = 3 "form_number",
+        /// Name, birth date, sex and home.
+        Content = 4 "content",
+    }
+}
+
+/// What is known of a row apart from its form.
+#[derive(Debug, Clone, Default)]
+pub struct RowTerms {
+    /// The form number only gives the row's position in its list.
+    pub is_numbered_by_position: bool,
+    /// The version of the record from which the row was exported.
+    pub exported_version: Option<VersionNumber>,
+    /// When that version was recorded. A restore can give its number to a later one.
+    pub exported_time: Option<crate::Timestamp>,
+    /// The list names no heads, so its reader took the head from another row.
+    pub is_head_inferred: bool,
+    /// Fields that the list lacks and its reader has filled.
+    pub assumed: Vec<PersonField>,
+    /// The birth date in the row of the household's head.
+    pub head_birth_date: Option<BirthDate>,
+    /// What the row shares with an earlier row of the list.
+    pub repeats: Option<RowKey>,
+    /// The names and birth dates of other rows that a record of this row's person could describe.
+    pub rivals: Vec<(PersonName, BirthDate)>,
+    /// An officer has confirmed that a row which only resembles a record is another person.
+    pub is_distinct: bool,
+    /// The reason for corrections. `None` if the row may only register.
+    pub update: Option<Reason>,
+}
+
+/// Why an officer must decide on a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages document the variants")]
+pub enum RowDoubt {
+    #[error("is also in an earlier row; if that is another person, add what tells them apart")]
+    Repeated,
+    #[error(
+        "may be another person's, by name and birth date: check it, or use `banyan person correct`"
+    )]
+    OtherPerson,
+    #[error(
+        "may be a twin's, because another record has this row's name and birth date: check it, or \
+         use `banyan person correct`"
+    )]
+    Twin,
+    #[error(
+        "resembles a registered person: look the name up with `banyan person find`, and give that \
+         person's PIN, or confirm with --distinct that this is somebody else"
+    )]
+    Similar,
+    #[error(
+        "is not the PIN of the registered person with this name and birth date: remove it, or \
+         import the row with --distinct and merge the two records"
+    )]
+    OtherPin,
+    #[error("is of a voided record: delete the row, or take that back with `banyan person revert`")]
+    Voided,
+    #[error("was merged into another or replaced: give the person's current PIN")]
+    Replaced,
+    #[error("is of a person outside your area")]
+    OutsideArea,
+    #[error("differs from the record: use `banyan death register`")]
+    Death,
+    #[error(
+        "must be given (or the CMND, if only that is stored), because the record has another name \
+         for this relative"
+    )]
+    OtherRelative,
+    #[error("cannot change while the household has no head: use `banyan household head`")]
+    Headless,
+    #[error(
+        "is below another head than the record's: keep each household's rows together, or name \
+         the head in a column"
+    )]
+    OtherHead,
+    #[error(
+        "has a head who resembles a registered person: import this row again with the head's, once that is decided"
+    )]
+    SimilarHead,
+}
+
+/// The class of a row.
+#[derive(Debug, Clone)]
+pub enum RowClass {
+    /// Nobody on record. This registers the person.
+    New(CommandHead, RegisterPerson),
+    /// The record says all that the row says.
+    Same,
+    /// The row has new values. This is the record's data with them.
+    Changed(Arc<PersonData>),
+    /// The row differs only in what has changed since it was written.
+    Stale,
+    /// An officer must decide. The path names the field in doubt, unless that is the row's key.
+    Ambiguous(RowDoubt, Option<&'static str>),
+}
+
+/// What the registry makes of a row.
+#[derive(Debug, Clone)]
+pub struct RowVerdict {
+    /// The class.
+    pub class: RowClass,
+    /// What led to a record.
+    pub key: RowKey,
+    /// That record, if the caller may read it.
+    pub record: Option<PersonVersion>,
+    /// That record, if the caller may not.
+    pub stranger: Option<PersonId>,
+    /// An earlier attempt of this very request has registered the person.
+    pub is_replay: bool,
+    /// The correction that enters the row's new values, unless this run has already entered them.
+    pub correction: Option<CorrectPerson>,
+    /// The fields with new values.
+    pub changed: Vec<&'static str>,
+    /// The fields whose values are skipped as out of date.
+    pub outdated: Vec<&'static str>,
+}
+
+impl RowVerdict {
+    const fn of(class: RowClass, key: RowKey) -> Self {
+        Self {
+            class,
+            key,
+            record: None,
+            stranger: None,
+            is_replay: false,
+            correction: None,
+            changed: Vec::new(),
+            outdated: Vec::new(),
+        }
+    }
+}
+
+/// What the classifier needs beyond the [`View`].
+pub trait RowContext {
+    /// The open records in an area with this full or given name, and this birth date or its year.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    fn search(
+        &self,
+        name: &PersonName,
+        born: Option<BirthDate>,
+        area: AreaCode,
+    ) -> Result<Vec<PersonId>, ViewFault>;
+
+    /// Whether the caller may read all of a record that says this.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    fn may_read(&self, version: &PersonVersion) -> Result<bool, ViewFault>;
+}
+
+/// Classifies rows against one state.
+#[derive(Debug)]
+pub struct Classifier<'a, V, C> {
+    view: &'a V,
+    context: C,
+    units: UnitsOn<'a>,
+    today: CalendarDate,
+    /// Below feature level 2, no index leads from a row's content to a record.
+    has_indexes: bool,
+    /// The codes that each ward's land has had.
+    former_wards: RefCell<BTreeMap<AreaCode, Vec<WardCode>>>,
+}
+
+/// A row, with its places read by its date.
+struct Row<'a> {
+    sent: &'a Envelope,
+    form: &'a RegisterPerson,
+    terms: &'a RowTerms,
+    import: Option<ImportId>,
+    is_numbered_by_position: bool,
+}
+
+impl Row<'_> {
+    /// Whether the row's run made a version. All keys of a run have one time.
+    fn has_made(&self, version: &PersonVersion) -> bool {
+        version.provenance.actor.principal == self.sent.actor.principal
+            && version.key.made() == self.sent.key.made()
+    }
+}
+
+/// A record that a row may describe, as it was before the row's run changed it.
+struct Record {
+    newest: PersonVersion,
+    /// The newest version, if the run has made any.
+    latest: Option<PersonVersion>,
+    /// The readable data of the records that were merged into this one.
+    merged: Vec<Arc<PersonData>>,
+    /// The first version.
+    first: PersonVersion,
+    /// The versions that the caller may read, oldest first.
+    versions: Vec<PersonVersion>,
+    is_readable: bool,
+}
+
+impl Record {
+    /// Whether the record was voided by undoing its import. Below feature level 4 a voiding does
+    /// not say, and counts as such.
+    fn is_undone(&self) -> bool {
+        let voiding = self.versions.iter().find(|it| it.is_voided());
+        self.newest.is_voided()
+            && (self.newest.revision.releases_pin || voiding.is_some_and(|it| it.entered.is_none()))
+    }
+
+    /// Whether another row of the same run made the record, or this row did.
+    fn is_from_run(&self, row: &Row<'_>) -> bool {
+        match row.import.zip(ImportId::of(&self.first.provenance)) {
+            Some((one, other)) => one == other,
+            None => row.has_made(&self.first),
+        }
+    }
+
+    /// Whether an earlier attempt of this very request made the record.
+    fn is_from_row(&self, row: &Row<'_>) -> bool {
+        row.has_made(&self.first) && self.first.key == row.sent.key && !self.newest.is_voided()
+    }
+
+    fn verdict(self, class: RowClass, key: RowKey) -> RowVerdict {
+        RowVerdict {
+            stranger: (!self.is_readable).then_some(self.newest.person),
+            record: self.is_readable.then_some(self.newest),
+            ..RowVerdict::of(class, key)
+        }
+    }
+
+    fn doubt(self, doubt: RowDoubt, key: RowKey) -> RowVerdict {
+        self.verdict(RowClass::Ambiguous(doubt, None), key)
+    }
+}
+
+/// The key under which a row corrects a version. A retry that finds a newer version gets a new
+/// key, and so is not answered with the earlier version conflict.
+#[must_use]
+pub fn correction_key(row: crate::IdempotencyKey, of: VersionNumber) -> crate::IdempotencyKey {
+    let hash = blake3::Hasher::new()
+        .update(row.as_bytes())
+        .update(&of.get().to_be_bytes())
+        .finalize();
+    crate::IdempotencyKey::new(row.made(), std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
+    /// Starts to classify rows on a day.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn new(view: &'a V, context: C, today: CalendarDate) -> Result<Self, ViewFault> {
+        Ok(Self {
+            view,
+            context,
+            units: view.units()?.on(today),
+            today,
+            has_indexes: Feature::TermIndex.is_on(view.features()?),
+            former_wards: RefCell::default(),
+        })
+    }
+
+    /// Classifies the row that `sent` would register. `None` if that is no registration.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn classify(
+        &self,
+        sent: &Envelope,
+        terms: &RowTerms,
+    ) -> Result<Option<RowVerdict>, ViewFault> {
+        let written = sent.head.document.issued.unwrap_or(self.today);
+        let dated = sent.with_dated_places(self.units, written, None);
+        let Some(form) = dated.as_ref().unwrap_or(sent).command.registration() else {
+            return Ok(None);
+        };
+        if let Some(key) = terms.repeats {
+            let class = RowClass::Ambiguous(RowDoubt::Repeated, None);
+            return Ok(Some(RowVerdict::of(class, key)));
+        }
+        let row = Row {
+            sent,
+            form,
+            terms,
+            import: match sent.command {
+                crate::Command::ImportPerson(_, import) => Some(import),
+                _ => None,
+            },
+            is_numbered_by_position: terms.is_numbered_by_position && self.has_indexes,
+        };
+        let holder = match (form.number.issued(), &form.data.cmnd) {
+            (Some(pin), _) => self.view.person_by_pin(pin)?.zip(Some(RowKey::Pin)),
+            (None, Some(cmnd)) => self.view.person_by_cmnd(cmnd)?.zip(Some(RowKey::Cmnd)),
+            (None, None) => None,
+        };
+        match holder {
+            Some((person, key)) => self.by_number(&row, self.record(&row, person)?, key),
+            None => self.by_content(&row),
+        }
+        .map(Some)
+    }
+
+    /// All versions of a record, oldest first.
+    fn history(&self, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
+        let newest = self.view.version(person)?;
+        let mut versions = Vec::new();
+        for number in 1..newest.as_ref().map_or(0, |it| it.version.get()) {
+            versions.extend(self.view.version_at(person, VersionNumber(number))?);
+        }
+        versions.extend(newest);
+        Ok(versions)
+    }
+
+    fn record(&self, row: &Row<'_>, person: PersonId) -> Result<Record, ViewFault> {
+        let mut all = self.history(person)?;
+        let of_run = all.iter().skip(1).rev().take_while(|it| row.has_made(it));
+        let latest = all.drain(all.len() - of_run.count()..).next_back();
+        let (Some(first), Some(newest)) = (all.first().cloned(), all.last().cloned()) else {
+            return Err(ViewFault::Unreadable(format!(
+                "record {person} has no version"
+            )));
+        };
+        let is_readable = self.context.may_read(&newest)?;
+        let readable = |all: Vec<PersonVersion>| {
+            let mut versions = Vec::new();
+            for version in all {
+                if is_readable || self.context.may_read(&version)? {
+                    versions.push(version);
+                }
+            }
+            Ok::<_, ViewFault>(versions)
+        };
+        let mut merged = Vec::new();
+        for link in newest.closed_records() {
+            for version in readable(self.history(link.person)?)? {
+                merged.extend([as_entered(&version), version.data]);
+            }
+        }
+        Ok(Record {
+            versions: readable(all)?,
+            first,
+            newest,
+            latest,
+            merged,
+            is_readable,
+        })
+    }
+
+    /// A number may be mistyped, so the record must also describe the row's person.
+    fn by_number(
+        &self,
+        row: &Row<'_>,
+        record: Record,
+        key: RowKey,
+    ) -> Result<RowVerdict, ViewFault> {
+        let fits = |it: &Arc<PersonData>| likeness::may_hold_number(it, &row.form.data);
+        let known = || {
+            record
+                .versions
+                .iter()
+                .map(|it| &it.data)
+                .chain(&record.merged)
+        };
+        let is_released = record.is_undone() && record.newest.revision.releases_pin;
+        let is_update = row.terms.update.is_some();
+        let is_replaced = record.newest.merged_into().is_some()
+            || key == RowKey::Pin && record.newest.pin.as_ref() != row.form.number.issued();
+        let doubt = if is_released && !is_update {
+            return self.by_content(row);
+        } else if record.newest.is_voided() {
+            RowDoubt::Voided
+        } else if known().next().is_none() || is_update && !record.is_readable {
+            RowDoubt::OutsideArea
+        } else if is_replaced && is_update {
+            RowDoubt::Replaced
+        } else if !known().any(fits) {
+            RowDoubt::OtherPerson
+        } else {
+            return self.compare(row, record, key);
+        };
+        Ok(record.doubt(doubt, key))
+    }
+
+    /// Compares a row with the record of its person.
+    fn compare(&self, row: &Row<'_>, record: Record, key: RowKey) -> Result<RowVerdict, ViewFault> {
+        if record.is_from_row(row) {
+            return Ok(RowVerdict {
+                is_replay: true,
+                ..record.verdict(RowClass::Same, key)
+            });
+        }
+        if record.newest.is_voided() {
+            return Ok(record.doubt(RowDoubt::Voided, key));
+        }
+        if record.is_from_run(row) && row.terms.update.is_none() {
+            return Ok(record.doubt(RowDoubt::Repeated, key));
+        }
+        if !record.is_readable {
+            return Ok(record.verdict(RowClass::Stale, key));
+        }
+        let (data, changed, mut outdated) = self.merge(row, &record);
+        if record.newest.is_closed() {
+            return Ok(match changed.is_empty() {
+                true => record.verdict(RowClass::Stale, key),
+                false => record.doubt(RowDoubt::Replaced, key),
+            });
+        }
+        let stated = row.form.death.as_ref().map(|it| (it.kind, it.date));
+        let has_death =
+            |it: &PersonVersion| it.death.as_ref().map(|it| (it.kind, it.date)) == stated;
+        let mut doubt = self.doubt_about_change(row, &record, &data)?;
+        if stated.is_some() && !has_death(&record.newest) {
+            match record.versions.iter().any(has_death) {
+                true => outdated.push("death"),
+                false => doubt = Some((RowDoubt::Death, Some("death.date"))),
+            }
+        }
+        let correction = self
+            .correction(row, &record, &data)
+            .filter(|_| doubt.is_none());
+        let class = match doubt {
+            Some((doubt, field)) => RowClass::Ambiguous(doubt, field),
+            None if !changed.is_empty() => RowClass::Changed(Arc::new(data)),
+            None if !outdated.is_empty() => RowClass::Stale,
+            None => RowClass::Same,
+        };
+        Ok(RowVerdict {
+            correction,
+            changed,
+            outdated,
+            ..record.verdict(class, key)
+        })
+    }
+
+    /// Other rows of the run may have changed the record, and even entered this row's values.
+    fn correction(
+        &self,
+        row: &Row<'_>,
+        record: &Record,
+        data: &PersonData,
+    ) -> Option<CorrectPerson> {
+        let reason = row.terms.update.clone()?;
+        let latest = record.latest.as_ref().unwrap_or(&record.newest);
+        let (overlay, mut new) = (
+            Overlay::new(self.units, &row.form.data),
+            PersonData::clone(&latest.data),
+        );
+        for item in Item::all().filter(|it| it.value(data) != it.value(&record.newest.data)) {
+            if item.value(&latest.data) == item.value(&record.newest.data) {
+                item.copy(data, &mut new);
+            } else if let Some(merged) = overlay.apply(item, &latest.data) {
+                item.copy(&merged, &mut new);
+            }
+        }
+        (new != *latest.data).then(|| CorrectPerson {
+            whose: latest.whose(),
+            expected_version: latest.version,
+            since: None,
+            data: Arc::new(new),
+            reason,
+        })
+    }
+
+    /// Returns the record's data with the row's new values, their fields, and the outdated fields.
+    fn merge(
+        &self,
+        row: &Row<'_>,
+        record: &Record,
+    ) -> (PersonData, Vec<&'static str>, Vec<&'static str>) {
+        let (newest, entered) = (&record.newest, as_entered(&record.newest));
+        let overlay = Overlay::new(self.units, &row.form.data);
+        let mut data = PersonData::clone(&newest.data);
+        let (mut changed, mut outdated) = (Vec::new(), Vec::new());
+        for item in Item::all() {
+            let field = match item {
+                Item::Field(field) => field,
+                Item::Mobile | Item::Email => PersonField::Contact,
+            };
+            // An export shows the household that an office has registered, and a form does not.
+            let is_hidden = field == PersonField::Household
+                && newest.residence.is_some()
+                && newest.data.household.is_none();
+            if row.terms.assumed.contains(&field) || is_hidden {
+                continue;
+            }
+            let differs = overlay.apply(item, &newest.data).filter(|_| {
+                // The family that the registry derives may differ from the form's words.
+                let repeats_form = overlay.apply(item, &entered).is_none();
+                let is_outdated = age::is_outdated(row, record, item, &overlay);
+                outdated.extend(is_outdated.then_some(field.info().name));
+                !is_outdated && !repeats_form
+            });
+            let polished = || {
+                let is_wanted = field == PersonField::Name && row.terms.update.is_some();
+                let name = is_wanted.then(|| overlay.polish_name(&newest.data))??;
+                (!age::is_outdated(row, record, item, &overlay)).then_some(name)
+            };
+            if let Some(new) = differs.or_else(polished) {
+                item.copy(&new, &mut data);
+                changed.push(field.info().name);
+            }
+        }
+        changed.dedup();
+        outdated.dedup();
+        (data, changed, outdated)
+    }
+
+    fn doubt_about_change(
+        &self,
+        row: &Row<'_>,
+        record: &Record,
+        data: &PersonData,
+    ) -> Result<Option<(RowDoubt, Option<&'static str>)>, ViewFault> {
+        let (newest, stored) = (&record.newest, &record.newest.data);
+        if row.terms.is_head_inferred && content::has_other_head(stored, data) {
+            return Ok(Some((RowDoubt::OtherHead, Some("data.household.relation"))));
+        }
+        if let Some(field) = overlay::other_relative(stored, data, &row.form.data) {
+            return Ok(Some((RowDoubt::OtherRelative, Some(field))));
+        }
+        if newest.residence.is_some() && stored.household.is_none() {
+            let (entered, item) = (as_entered(newest), Item::Field(PersonField::Household));
+            let overlay = Overlay::new(self.units, &row.form.data);
+            if entered.household.is_some()
+                && overlay.apply(item, &entered).is_some()
+                && !age::is_outdated(row, record, item, &overlay)
+            {
+                return Ok(Some((RowDoubt::Headless, Some("data.household.relation"))));
+            }
+        }
+        let is_renamed = !data.name.is_spelling_of(&stored.name);
+        Ok((is_renamed && self.has_twin(newest, &data.name)?).then_some((RowDoubt::Twin, None)))
+    }
+}

@@ -1,0 +1,545 @@
+//! Finds the person of a row whose PIN is missing or not registered.
+
+use std::sync::Arc;
+
+use super::age::{is_from_list, is_outdated};
+use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
+use super::overlay::{Overlay, is_stated, real_number};
+use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
+use crate::indexes::{Term, rows};
+use crate::internal::{Area, as_entered, household_number};
+use crate::person::timeline::Item;
+use crate::values::address::streets_agree;
+use crate::{
+    AreaCode, CommandHead, DocumentKind, FormKey, Household, Locality, PersonData, PersonField,
+    PersonId, PersonName, PersonVersion, Place, RegisterPerson, RelatedPerson, Sex, Text, View,
+    ViewFault,
+};
+
+/// Records read for one term.
+const TERM_PERSONS_MAX: usize = 128;
+
+/// What tells namesakes apart.
+const DISTINGUISHING: [PersonField; 5] = [
+    PersonField::PermanentResidence,
+    PersonField::Father,
+    PersonField::Mother,
+    PersonField::Household,
+    PersonField::Cmnd,
+];
+
+/// How a row agrees with a version in the distinguishing fields. Better agreement sorts first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Agreement {
+    /// A street, a parent or a head is the same, and nothing differs.
+    Confirmed,
+    /// Nothing differs.
+    Silent,
+    /// The row states more.
+    Adds,
+    Differs,
+    /// Other parents, or in a list without form numbers, another head.
+    OtherFamily,
+}
+
+/// What a record is to a row that has no number of it.
+enum Fit {
+    Certain,
+    /// The same person, with other distinguishing values.
+    Probable,
+    Doubtful,
+    None,
+}
+
+/// Whether another row of the list has a version's name and birth date.
+fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
+    let (stored, mut rivals) = (&version.data, row.terms.rivals.iter());
+    rivals.any(|(name, born)| *born == stored.birth_date && is_same_name(name, &stored.name))
+}
+
+fn head(data: &PersonData) -> Option<&RelatedPerson> {
+    data.household.as_ref()?.head()
+}
+
+/// Whether both name a head, and not the same one.
+pub(super) fn has_other_head(stored: &PersonData, row: &PersonData) -> bool {
+    head(stored).zip(head(row)).is_some_and(|(old, new)| {
+        is_other_relative((old, new)) || old.pin.zip(new.pin).is_some_and(|(old, new)| old != new)
+    })
+}
+
+fn is_other_relative((one, other): (&RelatedPerson, &RelatedPerson)) -> bool {
+    (one.pin.is_none() || one.pin != other.pin) && one.name.folded() != other.name.folded()
+}
+
+/// Whether two persons have one name in one family, or one telephone.
+fn is_namesake_at_home(stored: &PersonData, row: &PersonData) -> bool {
+    let pairs = [
+        head(stored).zip(head(row)),
+        stored.father.as_ref().zip(row.father.as_ref()),
+        stored.mother.as_ref().zip(row.mother.as_ref()),
+    ];
+    let mobile = &stored.contact.mobile;
+    stored.name.folded() == row.name.folded()
+        && (pairs.into_iter().flatten().any(|it| !is_other_relative(it))
+            || mobile.is_some() && *mobile == row.contact.mobile)
+}
+
+fn home(data: &PersonData) -> Place {
+    Locality::of(&data.permanent_residence, &data.birth_registration_place).place()
+}
+
+fn has_other_parents(stored: &PersonData, row: &PersonData) -> bool {
+    let fathers = stored.father.iter().zip(&row.father);
+    fathers
+        .chain(stored.mother.iter().zip(&row.mother))
+        .any(is_other_relative)
+}
+
+impl<V: View, C: RowContext> Classifier<'_, V, C> {
+    pub(super) fn by_content(&self, row: &Row<'_>) -> Result<RowVerdict, ViewFault> {
+        let data = &*row.form.data;
+        let has_pin = row.form.number.issued().is_some();
+        // A form with its own number and PIN is registered, and flagged if it may be a duplicate.
+        if has_pin && !row.is_numbered_by_position {
+            return self.new_person(row, false);
+        }
+        let holders = self.records(row, self.form_holders(row, &row.sent.head)?)?;
+        let is_taken = holders.iter().any(|it| !it.newest.is_voided());
+        let mut hints = Vec::new();
+        // Twins may have swapped their numbers, so the given name must agree.
+        let fits = |it: &PersonVersion| {
+            let [old, new] = [&it.data.name, &data.name].map(PersonName::given);
+            is_similar(&it.data, data) && (is_same_text(old, new) || is_same_text(new, old))
+        };
+        for holder in holders {
+            if !row.is_numbered_by_position
+                && !holder.is_undone()
+                && holder.versions.iter().any(fits)
+                && holder
+                    .versions
+                    .last()
+                    .is_some_and(|it| is_identical(&it.data, data) || !has_rival(row, it))
+            {
+                return self.compare(row, holder, RowKey::FormNumber);
+            }
+            hints.push(holder.newest.person);
+        }
+        let is_thorough = row.is_numbered_by_position;
+        hints.extend(self.namesakes(&row.sent.head, data, is_thorough)?);
+        let mut records = Vec::new();
+        for record in self.records(row, hints)? {
+            if record.is_from_run(row) {
+                // After a restart, the reader no longer knows the rows that it has sent.
+                let is_repeat =
+                    is_thorough && !has_pin && as_entered(&record.first) == row.form.data;
+                if is_repeat || record.is_from_row(row) {
+                    return self.compare(row, record, RowKey::Content);
+                }
+            } else if !record.is_undone() {
+                records.push(record);
+            }
+        }
+        match self.choose(row, records)? {
+            Some(verdict) => Ok(verdict),
+            None => self.new_person(row, is_taken),
+        }
+    }
+
+    fn fit(&self, row: &Row<'_>, record: &Record) -> Fit {
+        let (data, is_listed) = (&*row.form.data, row.is_numbered_by_position);
+        let (is_precise, has_pin) = (has_day(data.birth_date), row.form.number.issued().is_some());
+        let is_same_list = is_from_list(&record.first.provenance, row);
+        let near = || {
+            let versions = record.versions.iter();
+            versions.filter(|it| is_same_list || self.is_same_home(&it.data, data))
+        };
+        let identical = near().filter(|it| is_identical(&it.data, data));
+        let Some(agreement) = identical
+            .map(|it| self.agreement(it, data, is_listed))
+            .min()
+        else {
+            // The record's own row is elsewhere in the list, so this is another person.
+            let is_other = !is_listed || record.versions.iter().any(|it| has_rival(row, it));
+            let has_position =
+                record.first.provenance.document.number == row.sent.head.document.number;
+            let resembles = |it: &PersonVersion| {
+                !has_other_parents(&it.data, data)
+                    && (is_similar(&it.data, data)
+                        || is_namesake_at_home(&it.data, data)
+                        || has_position && it.data.name.folded() == data.name.folded())
+            };
+            // The office's address for the person has changed, or is now read differently.
+            let is_misread = |it: &PersonData| {
+                let (old, new) = (&it.permanent_residence, &data.permanent_residence);
+                let mut streets = old.detail.iter().zip(&new.detail);
+                streets.any(|(old, new)| old.as_str().len() > new.as_str().len())
+                    && streets_agree(old, new)
+            };
+            let is_elsewhere = record.first.provenance.office == row.sent.head.office
+                && record.versions.iter().any(|it| {
+                    is_identical(&it.data, data)
+                        && (is_precise || is_misread(&it.data))
+                        && !has_other_parents(&it.data, data)
+                });
+            return if !is_other && (is_elsewhere || near().any(resembles)) {
+                Fit::Doubtful
+            } else {
+                Fit::None
+            };
+        };
+        // Of two rows that fit one record, only one that adds nothing is its own.
+        let rivalled = record.versions.last().filter(|it| has_rival(row, it));
+        let is_beaten = rivalled.is_some_and(|it| {
+            agreement > Agreement::Silent
+                || it.data.birth_date != data.birth_date
+                || !is_same_text(&it.data.name.full(), &data.name.full())
+        });
+        // Another address than any that the person had cannot be an outdated one.
+        let has_moved = || {
+            let item = Item::Field(PersonField::PermanentResidence);
+            let overlay = Overlay::new(self.units, data);
+            let is_known = record
+                .versions
+                .iter()
+                .any(|it| overlay.repeats(item, &it.data));
+            !is_known && (!record.is_readable || is_outdated(row, record, item, &overlay))
+        };
+        // Two hamlets of a ward can each have a person of one name and birth date.
+        let is_tied = || {
+            !is_listed
+                || is_same_list
+                || (record.versions.iter()).any(|it| is_namesake_at_home(&it.data, data))
+        };
+        match agreement {
+            Agreement::OtherFamily if !is_listed => Fit::None,
+            Agreement::Differs if !is_listed && !is_precise => Fit::None,
+            _ if has_pin || is_beaten => Fit::Doubtful,
+            Agreement::Confirmed => Fit::Certain,
+            // A name and a year are common in one ward.
+            Agreement::Silent if is_precise || is_same_list => Fit::Certain,
+            Agreement::Adds if is_precise || is_same_list && !row.terms.is_distinct => {
+                Fit::Probable
+            }
+            Agreement::Differs if is_precise && is_tied() && !has_moved() => Fit::Probable,
+            _ => Fit::Doubtful,
+        }
+    }
+
+    /// Decides between the records that have the row's name and birth date, or nearly.
+    fn choose(&self, row: &Row<'_>, records: Vec<Record>) -> Result<Option<RowVerdict>, ViewFault> {
+        let terms = row.terms;
+        let (mut certain, mut possible, mut similar) = (Vec::new(), Vec::new(), None);
+        for record in records {
+            match self.fit(row, &record) {
+                Fit::Certain => certain.push(record),
+                Fit::Probable => possible.push(record),
+                Fit::Doubtful => similar = Some(record),
+                Fit::None => {}
+            }
+        }
+        let is_certain = !certain.is_empty();
+        let mut found = if is_certain { certain } else { possible };
+        if found.iter().any(|it| !it.newest.is_closed()) {
+            found.retain(|it| !it.newest.is_closed());
+        }
+        let doubt = |record: Record| {
+            let class = match row.form.number.issued() {
+                Some(_) => RowClass::Ambiguous(RowDoubt::OtherPin, Some("pin")),
+                None => RowClass::Ambiguous(RowDoubt::Similar, None),
+            };
+            (!terms.is_distinct).then(|| record.verdict(class, RowKey::Content))
+        };
+        let is_alone = found.len() == 1;
+        let mut verdicts = Vec::new();
+        for record in found {
+            verdicts.push(self.compare(row, record, RowKey::Content)?);
+        }
+        let is_known = |it: &RowVerdict| matches!(it.class, RowClass::Same | RowClass::Stale);
+        let is_decided = is_alone || verdicts.iter().all(is_known);
+        Ok(match verdicts.into_iter().next() {
+            Some(RowVerdict {
+                class: RowClass::Ambiguous(RowDoubt::Voided, _),
+                ..
+            }) if terms.is_distinct => None,
+            Some(verdict) if is_decided => Some(verdict),
+            Some(_) if terms.is_distinct && !is_certain => None,
+            Some(verdict) => Some(RowVerdict {
+                class: RowClass::Ambiguous(RowDoubt::Similar, None),
+                ..verdict
+            }),
+            None => similar.and_then(doubt),
+        })
+    }
+
+    fn is_same_home(&self, stored: &PersonData, row: &PersonData) -> bool {
+        let has_no_ward = |it: &PersonData| it.permanent_residence.ward.is_none();
+        let (one, other) = (home(stored), home(row));
+        let has_parents = stored.father.is_some() && row.father.is_some()
+            || stored.mother.is_some() && row.mother.is_some();
+        self.units.is_same_commune(&one, &other)
+            || self
+                .units
+                .or_in(&one, crate::Units::FIRST_DAY)
+                .iter()
+                .any(|it| self.units.lies_in(&other, *it))
+            || (has_no_ward(stored) || has_no_ward(row))
+                && self.units.province_of(&one) == self.units.province_of(&other)
+            || has_parents && !has_other_parents(stored, row)
+    }
+
+    fn agreement(&self, version: &PersonVersion, row: &PersonData, is_listed: bool) -> Agreement {
+        let (overlay, entered) = (Overlay::new(self.units, row), as_entered(version));
+        let is_other = |it: &PersonData| {
+            has_other_parents(it, row)
+                || is_listed && head(it).zip(head(row)).is_some_and(is_other_relative)
+        };
+        if is_other(&version.data) && is_other(&entered) {
+            return Agreement::OtherFamily;
+        }
+        let mut is_confirmed = false;
+        let mut worst = Agreement::Silent;
+        for field in DISTINGUISHING {
+            let item = Item::Field(field);
+            let is_telling = |data: &PersonData| match field {
+                PersonField::PermanentResidence => data.permanent_residence.detail.is_some(),
+                PersonField::Household => (data.household.iter())
+                    .any(|it| it.head().is_some() || real_number(it).is_some()),
+                _ => is_stated(item, data),
+            };
+            let agrees = |it: &PersonData| overlay.apply(item, it).is_none();
+            let has_value = match field {
+                PersonField::PermanentResidence => {
+                    let (old, new) = (&entered.permanent_residence, &row.permanent_residence);
+                    !streets_agree(old, new)
+                        || !self.units.is_same_commune(&home(&entered), &home(row))
+                }
+                _ => is_stated(item, &entered),
+            };
+            if agrees(&version.data) || agrees(&entered) {
+                is_confirmed |= is_telling(row);
+            } else {
+                worst = worst.max(if has_value {
+                    Agreement::Differs
+                } else {
+                    Agreement::Adds
+                });
+            }
+        }
+        match worst {
+            Agreement::Silent if is_confirmed => Agreement::Confirmed,
+            worst => worst,
+        }
+    }
+
+    fn records(&self, row: &Row<'_>, mut persons: Vec<PersonId>) -> Result<Vec<Record>, ViewFault> {
+        persons.sort_unstable();
+        persons.dedup();
+        persons.into_iter().map(|it| self.record(row, it)).collect()
+    }
+
+    fn by_term(&self, term: &Term, persons: &mut Vec<PersonId>) -> Result<(), ViewFault> {
+        if self.has_indexes
+            && let Some(first) = self.view.first_by_term(term)?
+        {
+            persons.push(first);
+            persons.extend(self.view.others_by_term(term, TERM_PERSONS_MAX)?);
+        }
+        Ok(())
+    }
+
+    /// The records that were registered from a form with this office and number.
+    fn form_holders(&self, row: &Row<'_>, head: &CommandHead) -> Result<Vec<PersonId>, ViewFault> {
+        let (mut document, mut persons) = (head.document.clone(), Vec::new());
+        if row.terms.update.is_some() {
+            document.kind = DocumentKind::CollectionForm;
+        }
+        self.by_term(&Term::of_document(&head.office, &document), &mut persons)?;
+        if !self.has_indexes {
+            let key = FormKey::of(
+                self.view.units()?,
+                &row.sent.actor.role,
+                &head.office,
+                &document,
+            );
+            persons.extend(self.view.person_by_form(&key)?);
+        }
+        Ok(persons)
+    }
+
+    /// The records that have had this name and birth date in this ward or with these parents. If
+    /// `is_thorough`, also those under the ward's former codes, and those with a typing error.
+    fn namesakes(
+        &self,
+        list: &CommandHead,
+        data: &PersonData,
+        is_thorough: bool,
+    ) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = Vec::new();
+        for term in Term::of_identity(data) {
+            self.by_term(&term, &mut persons)?;
+        }
+        if !is_thorough {
+            return Ok(persons);
+        }
+        let home = home(data);
+        let (name, born) = (&data.name, Some(data.birth_date));
+        let by_row = |ward, persons: &mut Vec<PersonId>| {
+            let terms = rows::of_row(&list.office, &list.document, data, ward);
+            terms.iter().try_for_each(|it| self.by_term(it, persons))
+        };
+        by_row(home.ward, &mut persons)?;
+        let [lives, registered] =
+            [&home, &data.birth_registration_place].map(|it| self.units.province_of(it));
+        for province in lives
+            .into_iter()
+            .chain(registered.filter(|it| Some(*it) != lives))
+        {
+            let area = AreaCode::Province(province);
+            persons.extend(self.context.search(name, born, area)?);
+            // Without a ward, no term leads to a form whose birth date has been corrected.
+            if home.ward.is_none() {
+                persons.extend(self.context.search(name, None, area)?);
+            }
+        }
+        let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() else {
+            return Ok(persons);
+        };
+        let mut former = self.former_wards.borrow_mut();
+        let codes = former
+            .entry(ward)
+            .or_insert_with(|| Area::new(self.units, Some(ward)).source_wards().collect());
+        for code in codes.iter().filter(|it| Some(**it) != home.ward) {
+            self.by_term(&Term::of_resident(data, *code), &mut persons)?;
+            by_row(Some(*code), &mut persons)?;
+        }
+        persons.extend(self.context.search(name, None, ward)?);
+        if let Ok(given) = PersonName::new("", "", name.given()) {
+            persons.extend(self.context.search(&given, born, ward)?);
+        }
+        Ok(persons)
+    }
+
+    /// Whether somebody else in the record's province has this name and the record's birth date.
+    /// Twins differ in little else, and often have consecutive PINs.
+    pub(super) fn has_twin(
+        &self,
+        of: &PersonVersion,
+        name: &PersonName,
+    ) -> Result<bool, ViewFault> {
+        let data = &of.data;
+        let places = [&data.permanent_residence, &data.birth_registration_place];
+        let provinces = places
+            .into_iter()
+            .filter_map(|it| self.units.province_of(it));
+        for province in provinces.filter(|_| self.has_indexes) {
+            let area = AreaCode::Province(province);
+            for person in self.context.search(name, Some(data.birth_date), area)? {
+                let is_twin = |it: &PersonVersion| {
+                    it.person != of.person
+                        && it.data.birth_date == data.birth_date
+                        && is_same_name(&it.data.name, name)
+                };
+                if self.view.version(person)?.iter().any(is_twin) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Registers the row. A position that another person had in an earlier state of the list gets
+    /// a suffix, as in `DS-7/12.2`.
+    fn new_person(&self, row: &Row<'_>, mut is_taken: bool) -> Result<RowVerdict, ViewFault> {
+        let mut head = row.sent.head.clone();
+        for suffix in 2.. {
+            let number = Text::new(&format!(
+                "{}.{suffix}",
+                row.sent.head.document.number.as_str()
+            ));
+            let (true, Ok(number)) = (is_taken && row.is_numbered_by_position, number) else {
+                break;
+            };
+            head.document.number = number;
+            let holders = self.records(row, self.form_holders(row, &head)?)?;
+            is_taken = holders.iter().any(|it| !it.newest.is_voided());
+        }
+        let sent = row.sent.command.registration().unwrap_or(row.form);
+        let mut form = RegisterPerson::clone(sent);
+        match self.registered_household(row)? {
+            Ok(None) => {}
+            Ok(household) => Arc::make_mut(&mut form.data).household = household,
+            Err(doubt) => {
+                return Ok(RowVerdict::of(
+                    RowClass::Ambiguous(doubt, None),
+                    RowKey::Content,
+                ));
+            }
+        }
+        Ok(RowVerdict::of(RowClass::New(head, form), RowKey::Content))
+    }
+
+    /// The row's household with the PIN and number of its head's record, if the list has neither
+    /// and an earlier import registered the head. A member waits while the head only resembles a
+    /// record, because nothing would join the two later.
+    fn registered_household(
+        &self,
+        row: &Row<'_>,
+    ) -> Result<Result<Option<Household>, RowDoubt>, ViewFault> {
+        let (data, born) = (&*row.form.data, row.terms.head_birth_date);
+        let household = data
+            .household
+            .as_ref()
+            .filter(|it| real_number(it).is_none());
+        let named = household
+            .and_then(Household::head)
+            .filter(|it| it.pin.is_none());
+        let (Some(household), Some(named), Some(born)) = (household, named, born) else {
+            return Ok(Ok(None));
+        };
+        let head = PersonData {
+            permanent_residence: data.permanent_residence.clone(),
+            birth_registration_place: data.birth_registration_place.clone(),
+            ..PersonData::new(
+                named.name.clone(),
+                born,
+                Sex::Unknown,
+                data.nationalities.clone(),
+            )
+        };
+        let mut records = self.records(row, self.namesakes(&row.sent.head, &head, true)?)?;
+        records.retain(|it| it.is_readable && !it.newest.is_closed() && !it.is_from_run(row));
+        let is_in_doubt = !row.terms.is_distinct
+            && (records.iter().flat_map(|it| &it.versions))
+                .any(|it| is_similar(&it.data, &head) && self.is_same_home(&it.data, &head));
+        records.retain(|record| {
+            let fits = |it: &PersonVersion| {
+                is_identical(&it.data, &head)
+                    && self.is_same_home(&it.data, &head)
+                    && self.agreement(it, &head, true) < Agreement::Differs
+            };
+            record.versions.iter().any(fits)
+        });
+        let [Record { newest, .. }] = &records[..] else {
+            return Ok(if is_in_doubt {
+                Err(RowDoubt::SimilarHead)
+            } else {
+                Ok(None)
+            });
+        };
+        let named = RelatedPerson {
+            pin: newest.pin,
+            ..named.clone()
+        };
+        let number = household_number(newest).and_then(|it| Text::new(it).ok());
+        let (relation, text) = (household.relation(), household.relation_text().cloned());
+        Ok(Ok(Household::new(
+            number,
+            relation,
+            text,
+            Some(named),
+            household.members().to_vec(),
+        )
+        .ok()))
+    }
+}

@@ -1,0 +1,3 @@
+//! What is worked out from persons' records outside the log.
+
+pub(crate) mod lists;

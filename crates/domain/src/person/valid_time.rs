@@ -1,0 +1,120 @@
+//! Valid-time queries: a record as it was true on a given day.
+//!
+//! What was known on a day is a version. What was true on a day is each item's value on its
+//! [timeline](super::timeline). A form's data counts for all days on which nothing else is known.
+
+mod named_relatives;
+
+use std::sync::Arc;
+
+use crate::civil::entered::Words;
+use crate::civil::link::Link;
+use crate::person::fields::PersonField;
+use crate::person::record::{PersonData, TemporaryStay};
+use crate::person::timeline::{Item, Timeline};
+use crate::person::version::PersonVersion;
+use crate::values::date::{CalendarDate, DeathDate};
+use crate::values::ids::VersionNumber;
+
+/// What was true on a day, as far as these versions of one person tell, from the first one on. The number, the version and where it comes from are those of the last:
+/// they say who it is and up to where it was looked. None: nobody had been born.
+#[must_use]
+pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVersion> {
+    let last = versions.last()?;
+    let all = &Vec::from_iter(versions);
+    let (death, death_recorded) = Timeline::of(all, |it| (&it.death, it.death_recorded))
+        .on(day)?
+        .value;
+    let mut truth = PersonVersion {
+        since: None,
+        late_change: None,
+        death: death.clone(),
+        death_recorded,
+        residence: Timeline::of(all, |it| it.residence).on(day)?.value,
+        officer: Timeline::of(all, |it| &it.officer).on(day)?.value.clone(),
+        ..last.clone()
+    };
+    for item in Item::all() {
+        let source = item.timeline(all).on(day)?.source;
+        item.copy(item.stated_by(source), Arc::make_mut(&mut truth.data));
+    }
+    if truth.data.birth_date.certainly_after(day) {
+        return None;
+    }
+    let written = Written(versions);
+    if truth.day_of_death(all).is_some_and(|died| died > day) {
+        truth.death = None;
+        truth.death_recorded = None;
+    }
+    let data = Arc::make_mut(&mut truth.data);
+    for stay in [&mut data.temporary_residence, &mut data.temporary_absence] {
+        if stay.as_ref().is_some_and(|stay| !was_on(stay, day)) {
+            *stay = None;
+        }
+    }
+    let links = written.links_on(&last.links, day);
+    named_relatives::follow(data, versions, &links, day);
+    if let Some(entered) = &mut truth.entered {
+        // The entered household of that day tells whether an office had registered the residence.
+        let then = versions
+            .iter()
+            .rfind(|it| it.residence == truth.residence)?;
+        let mut stated = PersonData::clone(&truth.data);
+        stated.copy_field(PersonField::Household, then.stating(PersonField::Household));
+        entered.words = Words::between(&stated, &truth.data);
+    }
+    Some(PersonVersion { links, ..truth })
+}
+
+fn was_on(stay: &TemporaryStay, day: CalendarDate) -> bool {
+    stay.from().is_none_or(|from| from <= day) && !stay.is_over(day)
+}
+
+/// The versions of one person, from the first one on, for when they were written.
+struct Written<'a>(&'a [PersonVersion]);
+
+impl Written<'_> {
+    /// Whether a death that a version recorded was after a day. Of a year alone the last day counts that had come by then.
+    fn is_later(
+        &self,
+        date: DeathDate,
+        recorded: Option<VersionNumber>,
+        day: CalendarDate,
+    ) -> bool {
+        let version = recorded.and_then(|recorded| at(self.0, recorded));
+        let written = version.map(|version| CalendarDate::in_viet_nam(version.received()));
+        written.map_or(date.latest(), |written| date.latest_by(written)) > day
+    }
+
+    /// The links that held on a day, and those that ended on it.
+    fn links_on(&self, links: &[Link], day: CalendarDate) -> Vec<Link> {
+        // A marriage known from forms began after every earlier one had ended.
+        let is_early = |link: &Link| {
+            let precedes = |other: &Link| {
+                let lasted = other
+                    .ended
+                    .iter()
+                    .any(|end| !end.date.certainly_before(day.into()));
+                other.tie == link.tie && !other.is_void() && other.since < link.since && lasted
+            };
+            link.is_undated() && day < link.since && links.iter().any(precedes)
+        };
+        let held = links
+            .iter()
+            .filter(|link| link.held_on(day) && !is_early(link))
+            .cloned();
+        held.map(|mut link| {
+            let ended = link.ended.take();
+            link.ended = ended.filter(|end| !self.is_later(end.date, Some(end.recorded), day));
+            link
+        })
+        .collect()
+    }
+}
+
+/// A version by its number: they have no gap.
+pub(crate) fn at(versions: &[PersonVersion], number: VersionNumber) -> Option<&PersonVersion> {
+    let first = versions.first()?.version.get();
+    let place = number.get().checked_sub(first)?;
+    versions.get(usize::try_from(place).ok()?)
+}

@@ -1,0 +1,243 @@
+//! Moves between wards: the new ward requests, and each old ward confirms (feature level 3).
+//!
+//! A request is stored beside the records and changes none, so it gives the new ward no access.
+//! The last confirmation registers everybody in one command.
+
+use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView};
+use crate::values::codes::coded;
+use crate::{
+    CalendarDate, CommandName, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place,
+    Principal, Reason, SourceDocument, Timestamp, View, ViewFault,
+};
+
+/// Where the persons of a request are to live.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Destination {
+    /// A new household, headed by the first of them.
+    NewHousehold(Place),
+    /// The household of this person.
+    HouseholdOf(Pin),
+    /// A temporary residence with its last day.
+    Temporary(Place, CalendarDate),
+}
+
+/// Asks to register persons in the actor's area.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RequestMove {
+    /// Who moves. In a temporary residence, each counts as a head.
+    pub members: Vec<NewMember>,
+    /// Where to.
+    pub destination: Destination,
+    /// The first day there.
+    pub date: CalendarDate,
+    /// As for [`RegisterHousehold::consented`](crate::RegisterHousehold::consented).
+    pub consented: bool,
+}
+
+/// An answer to an open request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MoveAnswer {
+    /// An old ward releases its residents.
+    Confirm,
+    /// An old ward refuses, which ends the request for everybody.
+    Refuse,
+    /// The new ward takes the request back.
+    Withdraw,
+}
+
+impl MoveAnswer {
+    /// The command that gives this answer.
+    #[must_use]
+    pub const fn name(self) -> CommandName {
+        match self {
+            Self::Confirm => CommandName::ConfirmMove,
+            Self::Refuse => CommandName::RefuseMove,
+            Self::Withdraw => CommandName::WithdrawMove,
+        }
+    }
+}
+
+/// Answers an open request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AnswerMove {
+    /// The request.
+    pub number: u32,
+    /// Any of its persons, so that a mistyped number answers no other request.
+    pub pin: Pin,
+    /// The answer.
+    pub answer: MoveAnswer,
+    /// Why. Only a confirmation may have none.
+    pub reason: Option<Reason>,
+}
+
+coded! {
+    /// The state of a request.
+    MoveState {
+        /// It waits for a confirmation.
+        Open = 1 "OPEN",
+        /// Everybody is registered at the new address.
+        Completed = 2 "COMPLETED",
+        /// An old ward refused.
+        Refused = 3 "REFUSED",
+        /// The new ward took it back.
+        Withdrawn = 4 "WITHDRAWN",
+        /// A record changed while it was open. That person's [`MoverState`] says how.
+        Lapsed = 5 "LAPSED",
+    }
+}
+
+coded! {
+    /// The state of one person in a request.
+    MoverState {
+        /// The old ward has not confirmed.
+        Waiting = 1 "WAITING",
+        /// The old ward has confirmed.
+        Confirmed = 2 "CONFIRMED",
+        /// The requester could already register the person.
+        Exempt = 3 "EXEMPT",
+        /// The person died or was declared missing.
+        Gone = 4 "GONE",
+        /// The record was merged into another, parted or voided.
+        RecordChanged = 5 "RECORD_CHANGED",
+        /// The permanent residence changed ward or ended, or the ground of an exemption went.
+        Moved = 6 "MOVED",
+    }
+}
+
+coded! {
+    /// An office's list of requests.
+    MoveList {
+        /// Those that wait for its confirmation.
+        ToConfirm = 1 "TO_CONFIRM",
+        /// Its open requests.
+        Waiting = 2 "WAITING",
+        /// Its closed requests.
+        Answered = 3 "ANSWERED",
+    }
+}
+
+coded! {
+    /// A rule that refuses a request or an answer. The label is its message.
+    MoveRule {
+        /// Number and person must belong together.
+        Unknown = 1 "this person has no move request with that number",
+        /// A request is closed once.
+        Closed = 2 "the move request is no longer open",
+        /// A person is in one open request at a time.
+        Pending = 3 "this person is already in an open move request",
+        /// A ward confirms once.
+        Confirmed = 4 "no person in the request waits for this area's confirmation",
+        /// Consent and relations were given for one head and one address.
+        HouseholdChanged = 5 "the household to join has changed its head or address since the request",
+        /// Only the living move.
+        Gone = 6 "this person is deceased or missing",
+        /// A person is named once, and is not yet a member.
+        Repeated = 7 "this person is named twice or already belongs to the household",
+        /// Residences follow each other in time.
+        TooEarly = 8 "the date is before this person's birth or present residence",
+    }
+}
+
+/// A person in a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Mover {
+    /// The record.
+    pub person: PersonId,
+    /// The units whose office confirms.
+    pub home: Locality,
+    /// Whether it has.
+    pub state: MoverState,
+}
+
+/// When a request was opened or closed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Stamp {
+    /// The time.
+    pub time: Timestamp,
+    /// The officer and office; `None` if the request lapsed.
+    pub by: Option<(Principal, Office)>,
+}
+
+/// A stored request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Move {
+    /// From 1, nationwide.
+    pub number: u32,
+    /// Its state.
+    pub state: MoveState,
+    /// The command that opened it.
+    pub request: RequestMove,
+    /// The persons, in the order of the command.
+    pub movers: Vec<Mover>,
+    /// The new address.
+    pub place: Place,
+    /// The household to join and its head, as they were when it was opened.
+    pub joins: Option<(HouseholdId, PersonId)>,
+    /// The family's declaration.
+    pub document: SourceDocument,
+    /// Its opening.
+    pub requested: Stamp,
+    /// Its closing.
+    pub closed: Option<Stamp>,
+    /// The reason of the answer that closed it.
+    pub reason: Option<Reason>,
+}
+
+impl Move {
+    /// The time by which it is ordered in its lists.
+    #[must_use]
+    pub fn listed_at(&self) -> Timestamp {
+        self.closed.as_ref().unwrap_or(&self.requested).time
+    }
+
+    /// Its entries in the offices' lists and in the index of open requests.
+    #[must_use]
+    pub fn index(&self) -> Vec<(DirectoryKey, DirectoryValue)> {
+        let listed = |list, locality| {
+            let key = DirectoryKey::ListedMove(list, locality, self.listed_at(), self.number);
+            (key, DirectoryValue::Locality(locality))
+        };
+        let destination = Locality::of(&self.place, &Place::default());
+        if self.state != MoveState::Open {
+            let was_asked = self.movers.iter().any(|it| it.state != MoverState::Exempt);
+            return Vec::from_iter(was_asked.then(|| listed(MoveList::Answered, destination)));
+        }
+        let mut entries = vec![listed(MoveList::Waiting, destination)];
+        let mut homes = Vec::new();
+        for mover in &self.movers {
+            let number = DirectoryValue::Number(self.number.into());
+            entries.push((DirectoryKey::OpenMove(mover.person), number));
+            if mover.state == MoverState::Waiting && !homes.contains(&mover.home) {
+                homes.push(mover.home);
+                entries.push(listed(MoveList::ToConfirm, mover.home));
+            }
+        }
+        entries
+    }
+}
+
+/// Typed reads of requests. Each fails only if the state cannot be read.
+pub trait MoveView: DirectoryView {
+    /// The request with a number.
+    fn move_request(&self, number: u32) -> Result<Option<Move>, ViewFault> {
+        Ok(match self.directory_value(&DirectoryKey::Move(number))? {
+            Some(DirectoryValue::Move(request)) => Some(*request),
+            _ => None,
+        })
+    }
+
+    /// The open request that a person is in.
+    fn open_move(&self, person: PersonId) -> Result<Option<Move>, ViewFault> {
+        let number = self.number(&DirectoryKey::OpenMove(person))?;
+        let number = number.and_then(|it| u32::try_from(it).ok());
+        number.map_or(Ok(None), |number| self.move_request(number))
+    }
+
+    /// The number of the latest request, or 0.
+    fn last_move(&self) -> Result<u32, ViewFault> {
+        let last = self.number(&DirectoryKey::LastMove)?.unwrap_or(0);
+        Ok(u32::try_from(last).unwrap_or(u32::MAX))
+    }
+}
+
+impl<V: View> MoveView for V {}

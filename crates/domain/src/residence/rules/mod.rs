@@ -1,0 +1,7 @@
+//! Permanent and temporary residence, short stays and moves.
+
+pub(crate) mod households;
+pub(crate) mod moves;
+pub(crate) mod notice;
+pub(crate) mod permanent;
+pub(crate) mod stay;

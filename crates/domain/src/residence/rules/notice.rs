@@ -1,0 +1,156 @@
+//! Stays of fewer than 30 days of which an office is told (Law 68/2020/QH14 Art. 30).
+//!
+//! Whoever runs a house tells of its guests, and the office there enters that without reading their records.
+
+mod register;
+
+pub(crate) use register::ShortStays;
+
+use super::permanent::is_livable;
+use crate::engine::command::rejection::Rejection;
+use crate::engine::command::{AmendStay, NotifyStay};
+use crate::engine::rules::change::Change;
+use crate::engine::rules::work::{Decided, Work};
+use crate::engine::state::view::{View, ViewFault};
+use crate::law::policy::{Denial, Resource};
+use crate::law::{Held, Rule};
+use crate::person::version::PersonVersion;
+use crate::residence::short_stay::ShortStay;
+use crate::values::date::CalendarDate;
+use crate::values::ids::{StayId, Timestamp, VersionNumber};
+use crate::values::places::Place;
+
+/// Days of a temporary residence: a short stay has fewer.
+const STAY_DAYS: u16 = 30;
+const HOUR_MS: i64 = 60 * 60 * 1_000;
+
+pub(crate) fn enter<V: View>(work: &Work<'_, V>, command: &NotifyStay) -> Decided {
+    let (now, today) = (work.received(), work.day_received());
+    // The place says enough: whoever may not enter anything there learns nothing about the guest. Nor does anybody else: a refusal because of a death would tell its day
+    // to whoever tries one after the other.
+    if let Err(rejection) = work.allowed(&told_of(&command.place, work.today())) {
+        return Ok(Err(rejection));
+    }
+    let Some(guest) = work.person(&command.pin)? else {
+        return Ok(Err(Rejection::PersonNotFound));
+    };
+    let told = command.told.unwrap_or(now);
+    let from = CalendarDate::in_viet_nam(command.arrived);
+    for (field, in_future) in [("arrived_ms", from > today), ("told_ms", told > now)] {
+        if in_future {
+            let field = field.to_owned();
+            return Ok(Err(Rejection::DateInFuture { field }));
+        }
+    }
+    let mut held = Held::on(today);
+    let livable = is_livable(work.units, &command.place, &guest);
+    held.to(Rule::InVietNam, livable);
+    is_short(&mut held, from, command.until);
+    if !held.broken.is_empty() {
+        let rules = held.broken;
+        return Ok(Err(Rejection::ResidenceRefused { rules }));
+    }
+    Ok(Ok(Change::of_stay(ShortStay {
+        person: guest.person,
+        stay: StayId(work.counters.next_stay),
+        version: VersionNumber(1),
+        place: command.place.clone(),
+        from,
+        until: command.until,
+        late: is_late(from, command.arrived, told),
+        withdrawn: false,
+        provenance: work.provenance(),
+        intake: work.intake(),
+    })))
+}
+
+pub(crate) fn amend<V: View>(work: &Work<'_, V>, command: &AmendStay) -> Decided {
+    let Some(guest) = work.person(&command.pin)? else {
+        return Ok(Err(Rejection::PersonNotFound));
+    };
+    if let Err(rejection) = may_amend(work, command, &guest, work.today())? {
+        return Ok(Err(rejection));
+    }
+    let stay = on_record(work, &guest, command.stay)?;
+    let Some(stay) = stay.filter(|stay| !stay.withdrawn) else {
+        return Ok(Err(Rejection::NotResident));
+    };
+    let until = command.until.unwrap_or(stay.until);
+    let mut held = Held::on(work.today());
+    is_short(&mut held, stay.from, until);
+    if !held.broken.is_empty() {
+        let rules = held.broken;
+        return Ok(Err(Rejection::ResidenceRefused { rules }));
+    }
+    Ok(Ok(Change::of_stay(ShortStay {
+        version: VersionNumber(stay.version.0.saturating_add(1)),
+        until,
+        withdrawn: command.until.is_none(),
+        provenance: work.provenance(),
+        intake: None,
+        ..stay
+    })))
+}
+
+/// What policy judges of a stay of which an office is told.
+pub(crate) const fn told_of(place: &Place, day: CalendarDate) -> Resource<'_> {
+    Resource::ShortStay {
+        place,
+        guest: None,
+        day,
+    }
+}
+
+/// Policy on the place of the stay, and on the guest as that record stands or stood. Whoever has nothing to do with either hears the same whether or not there is a stay.
+pub(crate) fn may_amend<V: View>(
+    work: &Work<'_, V>,
+    command: &AmendStay,
+    guest: &PersonVersion,
+    day: CalendarDate,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    let stay = on_record(work, guest, command.stay)?;
+    let place = stay.map(|stay| stay.place).unwrap_or_default();
+    let allowed = work.allowed(&Resource::ShortStay {
+        place: &place,
+        guest: Some(&guest.data),
+        day,
+    });
+    Ok(allowed.map_err(|rejection| match rejection {
+        Rejection::NotAllowed {
+            denial: Denial::OutsideArea,
+        } => Rejection::NotResident,
+        other => other,
+    }))
+}
+
+/// The newest version of a stay: the person's own, or one that another record of the same person has.
+fn on_record<V: View>(
+    work: &Work<'_, V>,
+    guest: &PersonVersion,
+    stay: StayId,
+) -> Result<Option<ShortStay>, ViewFault> {
+    for person in guest.all_records() {
+        if let Some(stay) = work.view.short_stay(person, stay)? {
+            return Ok(Some(stay));
+        }
+    }
+    Ok(None)
+}
+
+fn is_short(held: &mut Held, from: CalendarDate, until: CalendarDate) {
+    held.to(Rule::EndsAfterBeginning, from <= until);
+    let short = until.next() < from.days_later(STAY_DAYS);
+    held.to(Rule::NoticeLength, short);
+}
+
+/// The office is told before 23:00 of the first day; of whoever comes later than that, before 8:00 of the next one (Art. 30(4)).
+fn is_late(from: CalendarDate, arrived: Timestamp, told: Timestamp) -> bool {
+    let midnight = from.midnight_in_viet_nam().get();
+    let evening = midnight + 23 * HOUR_MS;
+    let by = if arrived.get() < evening {
+        evening
+    } else {
+        midnight + (24 + 8) * HOUR_MS
+    };
+    told.get() >= by
+}

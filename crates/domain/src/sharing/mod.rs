@@ -1,0 +1,6 @@
+//! What other bodies may know and keep: the directory, drafts and the change feed.
+
+pub mod directory;
+pub mod drafts;
+pub(crate) mod readers;
+pub(crate) mod rules;

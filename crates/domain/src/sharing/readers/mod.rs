@@ -1,0 +1,3 @@
+//! What is worked out for subscribers outside the log.
+
+pub(crate) mod feed;

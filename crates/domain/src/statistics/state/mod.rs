@@ -1,0 +1,4 @@
+//! What a record and its history add to the counts.
+
+pub(crate) mod census;
+pub(crate) mod movements;
