@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use banyan_domain::CommandName;
-use banyan_service::operation::ROWS;
+use banyan_service::pipeline::operation::ROWS;
 
 use crate::counter::jobs::{JOBS, Job};
 use crate::group::GROUPS;

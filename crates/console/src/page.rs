@@ -15,8 +15,8 @@ use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
 };
 use banyan_service::internal::{AsRelatives, CONSOLE_PURPOSE};
-use banyan_service::operation::{Effect, Operation};
 use banyan_service::pipeline::admission::Arrival;
+use banyan_service::pipeline::operation::{Effect, Operation};
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
 use banyan_wire::person::date_to_wire;

@@ -1,7 +1,7 @@
 //! The HTTP routes, generated from the [operation table](banyan_wire::operations!).
 
 use axum::http::StatusCode;
-use banyan_service::operation::{Operation as _, Row};
+use banyan_service::pipeline::operation::{Operation as _, Row};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;

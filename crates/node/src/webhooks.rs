@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use banyan_oidc::{ProviderError, http_client, parse_endpoint};
-use banyan_service::clock::{Clock as _, SystemClock};
-use banyan_service::feed::{Failure, Post, Transport};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
+use banyan_service::sharing::feed::{Failure, Post, Transport};
 use futures::future::{BoxFuture, TryFutureExt as _};
 use reqwest::{Client, Url};
 

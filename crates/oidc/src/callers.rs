@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use banyan_domain::{Actor, NodeId, Role};
-use banyan_service::clock::SharedClock;
+use banyan_service::pipeline::clock::SharedClock;
 use banyan_service::pipeline::trust::speaks_for;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;

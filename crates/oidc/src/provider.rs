@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use banyan_service::clock::SharedClock;
-use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
+use banyan_service::pipeline::clock::SharedClock;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::{Notify, Semaphore, watch};

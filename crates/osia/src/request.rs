@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use axum::http::HeaderMap;
 use banyan_domain::Actor;
 use banyan_io::internal::expansion;
-use banyan_service::operation::Operation;
 use banyan_service::pipeline::admission::Gate;
 use banyan_service::pipeline::bodies::Reservation;
+use banyan_service::pipeline::operation::Operation;
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::v1::{self, consistency::Level};
 use bytes::Bytes;
@@ -177,7 +177,7 @@ impl Request {
     }
 
     fn staleness(&self) -> Option<u64> {
-        let is_read = self.route.row.effect == banyan_service::operation::Effect::Reads;
+        let is_read = self.route.row.effect == banyan_service::pipeline::operation::Effect::Reads;
         self.header(STALENESS)?
             .parse()
             .ok()

@@ -2,7 +2,7 @@
 
 use std::pin::Pin;
 
-use banyan_service::operation::Row;
+use banyan_service::pipeline::operation::Row;
 use percent_encoding::percent_decode_str;
 
 use crate::reply::Reply;
@@ -37,11 +37,11 @@ macro_rules! routes {
             service: $service,
             method: stringify!($method),
             scope: $scope,
-            row: banyan_service::operation::access::row(
+            row: banyan_service::pipeline::operation::access::row(
                 concat!("/osia/", $service, $path),
                 $id,
-                banyan_service::operation::access::$access,
-                banyan_service::operation::Effect::$effect,
+                banyan_service::pipeline::operation::access::$access,
+                banyan_service::pipeline::operation::Effect::$effect,
             ),
             handler: |request| Box::pin($handler(request)),
         }),+]

@@ -1,7 +1,7 @@
 //! Commands. A request consists of named steps, and a retry skips those that were accepted.
 
 use banyan_domain::{FindingCode, IdempotencyKey, Pin, Timestamp};
-use banyan_service::commands::derived_keys::Progress;
+use banyan_service::pipeline::commands::derived_keys::Progress;
 use banyan_wire::errors::Code;
 use banyan_wire::person::{Entry, take_birth};
 use banyan_wire::v1::{self, DocumentKind, ErrorDetail, LegalBasis, command::Kind, outcome};

@@ -4,42 +4,27 @@
 //! [`pipeline`] the stages that they share. The other folders hold the handlers, by feature.
 
 mod access;
-mod attachments;
-mod backup;
-mod biometrics;
-mod caller;
 mod cards;
-pub mod clock;
 pub mod cluster;
-pub mod commands;
-pub mod confirmation;
-mod directory;
 pub mod documents;
-mod drafts;
-pub mod feed;
-pub mod health;
-mod identification;
-pub mod jobs;
-mod lists;
-pub mod metrics;
-pub mod operation;
+mod mistakes;
 mod outbox;
-mod persons;
+mod person;
 pub mod pipeline;
-mod places;
+mod registers;
 mod residence;
 mod service;
+pub mod sharing;
 mod statistics;
 mod units;
-mod work;
 
 pub use access::refusals::Refusals;
-pub use caller::{Authenticated, CallContext, Deadline};
 pub use cards::images::prepare_portrait;
 pub use cluster::drills::Drills;
 pub use cluster::verification::Verifications;
-pub use commands::quota::RegistrationQuota;
-pub use persons::scan::HeldScans;
+pub use person::scan::HeldScans;
+pub use pipeline::caller::{Authenticated, CallContext, Deadline};
+pub use pipeline::commands::quota::RegistrationQuota;
 pub use service::{KnownUnits, NodeFacts, Service, ServiceParts};
 
 /// The version shown in metrics and in the cluster's status.
@@ -53,18 +38,18 @@ pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
 /// For this workspace only, and outside the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::lists::plan::{Planner, Step};
+    pub use crate::person::lists::plan::{Planner, Step};
     pub use banyan_card::internal::isolate_images;
     pub use banyan_storage::internal::{DraftChanges, DraftStore};
 
     pub use crate::access::citizen::NAMED_AS_RELATIVE;
     pub use crate::access::relatives::AsRelatives;
-    pub use crate::biometrics::matcher::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
+    pub use crate::cards::biometrics::matcher::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
     pub use crate::cards::images::decoder_error;
     pub use crate::cards::portrait::portrait_to_upload;
+    pub use crate::cluster::health::files::{Files, RESTART_CHECK};
+    pub use crate::cluster::health::forecast::{Row, Standing, Table};
     pub use crate::cluster::sites::site_by_id;
-    pub use crate::health::files::{Files, RESTART_CHECK};
-    pub use crate::health::forecast::{Row, Standing, Table};
     pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
-    pub use crate::places::office as office_name;
+    pub use crate::units::places::office as office_name;
 }

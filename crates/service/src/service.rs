@@ -18,20 +18,21 @@ use bytes::Bytes;
 use rand::RngCore;
 
 use crate::access::{receiver::Shipping, refusals::Refusals};
-use crate::caller::{Authenticated, CallContext};
-use crate::clock::SharedClock;
 use crate::cluster::drills::Drills;
+use crate::cluster::health::{Findings, Observations, Waivers};
+use crate::cluster::metrics::Metrics;
 use crate::cluster::verification::Verifications;
-use crate::commands::quota::RegistrationQuota;
-use crate::directory::{limits::Rates, usage::Usage};
-use crate::health::{Findings, Observations, Waivers};
-use crate::metrics::Metrics;
-use crate::operation::Operation;
-use crate::persons::scan::HeldScans;
+use crate::person::scan::HeldScans;
 use crate::pipeline::admission::{Arrival, Gate};
 use crate::pipeline::bodies::{BUDGET_BYTES_DEFAULT, BodyBudget};
+use crate::pipeline::caller::{Authenticated, CallContext};
+use crate::pipeline::clock::SharedClock;
+use crate::pipeline::commands::quota::RegistrationQuota;
 use crate::pipeline::limiter::ConcurrencyLimiter;
+use crate::pipeline::operation::Operation;
 use crate::pipeline::{errors, panics};
+use crate::sharing::directory::limits::Rates;
+use crate::sharing::directory::usage::Usage;
 
 /// While all threads for long reads are taken: about what one of them takes.
 const BUSY_RETRY: Duration = Duration::from_millis(50);
@@ -86,21 +87,21 @@ pub struct Service {
     pub(crate) usage: Arc<Usage>,
     bodies: BodyBudget,
     pub(crate) rates: Arc<Rates>,
-    pub(crate) standings: Arc<crate::directory::standing::Standings>,
-    pub(crate) feed: Arc<crate::feed::dispatcher::Shared>,
-    pub(crate) webhooks: Option<Arc<crate::feed::Webhooks>>,
-    pub(crate) matcher: Arc<crate::biometrics::Matcher>,
+    pub(crate) standings: Arc<crate::sharing::directory::standing::Standings>,
+    pub(crate) feed: Arc<crate::sharing::feed::dispatcher::Shared>,
+    pub(crate) webhooks: Option<Arc<crate::sharing::feed::Webhooks>>,
+    pub(crate) matcher: Arc<crate::cards::biometrics::Matcher>,
     pub(crate) card_tasks: Arc<crate::cards::tasks::Delegated>,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) shipping: Arc<Shipping>,
     pub(crate) images: Option<Arc<Objects>>,
-    pub(crate) signer: Option<Arc<dyn crate::confirmation::NodeSigner>>,
+    pub(crate) signer: Option<Arc<dyn crate::documents::confirmation::NodeSigner>>,
     pub(crate) documents: Arc<crate::documents::Documents>,
     pub(crate) drill_reports: Option<Arc<std::path::Path>>,
     pub(crate) backups: Option<Arc<banyan_backup::Agent>>,
-    pub(crate) jobs: Arc<crate::jobs::board::Board>,
+    pub(crate) jobs: Arc<crate::cluster::jobs::board::Board>,
     pub(crate) doubts: Arc<crate::outbox::doubts::Doubts>,
-    pub(crate) claims: Arc<crate::lists::claims::Claims>,
+    pub(crate) claims: Arc<crate::person::lists::claims::Claims>,
     pub(crate) outbox: Arc<crate::outbox::queue::Queue>,
     pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
     pub(crate) waivers: Waivers,

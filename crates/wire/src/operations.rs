@@ -17,7 +17,7 @@ use crate::v1::call_answer::Answer;
 /// | Column | Values |
 /// |---|---|
 /// | `handler`, `module` | The function in `banyan-service`. It also names the client's method. |
-/// | `ACCESS` | The role check, from `banyan_service::operation::access` |
+/// | `ACCESS` | The role check, from `banyan_service::pipeline::operation::access` |
 /// | `Effect` | `Reads` is safe to repeat after a timeout; `Writes` leaves the outcome unknown. |
 /// | `route` | `read`: locally, or at the leader if this node is stale and the caller allows it. `local`. `leader`. `chosen`, `leader_or_local`, `submit` and `batch` follow a flag of the request. |
 /// | `data` | `personal`: the handler must log the access. `audited`: apply writes an audit record. `own`: the caller's identity. `public`. |

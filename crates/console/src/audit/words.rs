@@ -73,8 +73,8 @@ pub(crate) fn data(language: Language, name: &str) -> Option<&'static str> {
 mod tests {
     use banyan_domain::indexes::Measure;
     use banyan_domain::sharing::directory::SharedField;
-    use banyan_service::health::Check;
-    use banyan_service::operation::ROWS;
+    use banyan_service::cluster::health::Check;
+    use banyan_service::pipeline::operation::ROWS;
     use banyan_wire::errors::Kind;
 
     use super::*;

@@ -9,8 +9,8 @@ use std::time::Duration;
 use banyan_consensus::network::{PeerConfig, Reloadable};
 use banyan_domain::NodeId;
 use banyan_service::Service;
-use banyan_service::clock::SharedClock;
-use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
+use banyan_service::pipeline::clock::SharedClock;
 use rustls::ServerConfig;
 
 use super::{Credentials, PemFiles};

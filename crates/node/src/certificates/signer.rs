@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_service::confirmation::{NodeSigner, Signature};
+use banyan_service::documents::confirmation::{NodeSigner, Signature};
 use rustls::crypto::ring::{default_provider, sign::any_supported_type};
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::parse_x509_certificate;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banyan_oidc::Providers;
-use banyan_service::clock::{SharedClock, SystemClock};
+use banyan_service::pipeline::clock::{SharedClock, SystemClock};
 use banyan_storage::MasterKey;
 
 use super::NodeConfig;

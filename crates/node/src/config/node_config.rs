@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use banyan_domain::FeatureLevel;
-use banyan_service::health::Waivers;
+use banyan_service::cluster::health::Waivers;
 use banyan_storage::KeyError;
 use banyan_topology::{Node, Site, Topology, TopologyError};
 use toml::Value;

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use banyan_service::feed::Webhooks;
+use banyan_service::sharing::feed::Webhooks;
 use banyan_topology::SiteRole;
 use reqwest::Url;
 use serde::Deserialize;

@@ -2,10 +2,10 @@
 //!
 //! A request whose path has no row is refused.
 
-use banyan_service::operation::ROWS;
-use banyan_service::operation::access::{CALLS, DESCRIBE, row};
-pub use banyan_service::operation::{Access, Effect, Row};
 use banyan_service::pipeline::admission::HEALTH_CHECK;
+use banyan_service::pipeline::operation::ROWS;
+use banyan_service::pipeline::operation::access::{CALLS, DESCRIBE, row};
+pub use banyan_service::pipeline::operation::{Access, Effect, Row};
 
 /// Every gRPC method of the client port.
 pub const GRPC: &[Row] = &{

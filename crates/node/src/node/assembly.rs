@@ -7,10 +7,10 @@ use banyan_consensus::network::{Links, Reloadable};
 use banyan_consensus::{Consensus, Preference, StartOptions};
 use banyan_consensus::{loading, production};
 use banyan_domain::{NodeId, Timestamp};
-use banyan_service::clock::SharedClock;
+use banyan_service::cluster::metrics::Metrics;
 use banyan_service::cluster::plan::member;
-use banyan_service::metrics::Metrics;
 use banyan_service::pipeline::admission::Gate;
+use banyan_service::pipeline::clock::SharedClock;
 use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Counter};
 use banyan_service::{
     Drills, HeldScans, NodeFacts, RegistrationQuota, Service, ServiceParts, Verifications,

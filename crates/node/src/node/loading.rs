@@ -13,10 +13,10 @@ use banyan_domain::internal::{RowDoubt, RowKey};
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
 use banyan_domain::{CalendarDate, View as _};
-use banyan_service::clock::{Clock as _, SystemClock};
 use banyan_service::cluster::plan::planned_members;
-use banyan_service::commands::batch::{Batch, prepare_import};
 use banyan_service::internal::{Planner, Step};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
+use banyan_service::pipeline::commands::batch::{Batch, prepare_import};
 use banyan_service::pipeline::errors;
 use banyan_storage::ReadView;
 use banyan_storage::{

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_service::Service;
+use banyan_service::cluster::health::{Blocks, Check, DiskReading};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
 use banyan_service::cluster::{keys, replicas};
-use banyan_service::health::{Blocks, Check, DiskReading};
-use banyan_service::jobs::{Job, Outcome, Placement};
 use banyan_storage::Ballast;
 use nix::sys::statvfs::statvfs;
 

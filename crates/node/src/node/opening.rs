@@ -3,7 +3,7 @@
 use banyan_consensus::{LogPolicy, Timing};
 use banyan_objects::Objects;
 use banyan_oidc::Providers;
-use banyan_service::clock::SharedClock;
+use banyan_service::pipeline::clock::SharedClock;
 use banyan_storage::{FirstStart, Identity, IdentityError, OpenError, StoreOptions, Stores};
 use tokio::runtime::{Builder, Runtime};
 

@@ -2,7 +2,7 @@
 
 use banyan_consensus::LogPolicy;
 use banyan_domain::{NodeId, Position, View as _};
-use banyan_service::metrics::{Metrics, RaftReading, StoreReading};
+use banyan_service::cluster::metrics::{Metrics, RaftReading, StoreReading};
 use banyan_storage::Stores;
 
 use super::assembly::NodeConsensus;

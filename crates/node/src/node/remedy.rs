@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use banyan_consensus::{Member, StartError as ConsensusError};
-use banyan_service::clock::{Clock as _, SystemClock};
-use banyan_service::metrics::Metrics;
+use banyan_service::cluster::metrics::Metrics;
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_storage::internal::{is_encrypted, is_repair_deferred, replacement, resume_repair};
 use banyan_storage::{Fault, FaultCell, OpenError, drill_full_until, needs_repair};
 use tokio::time::sleep;

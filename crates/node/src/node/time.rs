@@ -6,8 +6,8 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use banyan_consensus::{ClusterClock, Consensus, Memory, Origin};
-use banyan_service::clock::{Clock, SystemClock};
-use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
+use banyan_service::pipeline::clock::{Clock, SystemClock};
 use banyan_storage::{Setting, Stores};
 
 /// After a crash, a node claims up to this much more staleness than it has.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use banyan_consensus::Role;
 use banyan_service::Service;
-use banyan_service::health::{Blocks, Health};
-use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::health::{Blocks, Health};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
 use banyan_storage::{Fault, Stores};
 use banyan_wire::v1::registry_server::RegistryServer;
 use tokio_util::sync::CancellationToken;

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use banyan_domain::{CalendarDate, Timestamp};
-use banyan_service::clock::{Clock as _, SystemClock};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use serde_json::{Value, json};
 
 use super::cluster::{PATIENCE, TestCluster};

@@ -1,7 +1,7 @@
 //! Residence confirmations across nodes, certificates, record changes and time.
 
-use banyan_service::clock::{Clock as _, SystemClock};
-use banyan_service::confirmation::{NodeSigner as _, Signature};
+use banyan_service::documents::confirmation::{NodeSigner as _, Signature};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::json::token;
 use banyan_wire::v1::ConfirmationValidity::{self, Expired, Invalid, Outdated, Valid};

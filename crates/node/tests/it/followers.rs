@@ -1,6 +1,6 @@
 //! Lists of customers: their rows, who sees them, and how listings end.
 
-use banyan_service::clock::{Clock as _, SystemClock};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::internal_v1::{CustomerChange, FeedName, FeedUpdate, feed_update::Change};
 use serde_json::{Value, json};
 

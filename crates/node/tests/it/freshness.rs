@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use banyan_service::operation::access::ADMINISTER;
-use banyan_service::operation::{Freshness, Operation as _, ROWS, Row};
+use banyan_service::pipeline::operation::access::ADMINISTER;
+use banyan_service::pipeline::operation::{Freshness, Operation as _, ROWS, Row};
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1::{self, call_answer::Answer};
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banyan_backup::{Agent, Replica, Schedule, Settings};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_service::Service;
-use banyan_service::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::jobs::{Job, Outcome, Placement};
 use banyan_storage::TimeChange;
 use banyan_wire::backup::BackupError;
 use banyan_wire::errors;

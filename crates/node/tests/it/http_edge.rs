@@ -231,7 +231,7 @@ fn grpc_health_knows_every_service_and_reports_others_as_not_found() {
                 .check(tonic_health::pb::HealthCheckRequest { service })
                 .await
         };
-        let paths = banyan_service::operation::ROWS.iter();
+        let paths = banyan_service::pipeline::operation::ROWS.iter();
         for service in paths.filter_map(|row| row.path.split('/').nth(1)) {
             check(service).await.expect(service);
         }

@@ -2,7 +2,7 @@
 
 use banyan_domain::outbox::Queued;
 use banyan_domain::{Actor, AreaCode, Envelope, NodeId, Principal, Role, Timestamp};
-use banyan_service::clock::{Clock as _, SystemClock};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::command::{command_from_wire, envelope_to_wire, fingerprint, key_from_wire};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::internal_v1::vouching_client::VouchingClient;

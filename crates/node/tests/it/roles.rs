@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use banyan_issuance::images::{capture, generated};
 use banyan_issuance::requests::{command, step};
-use banyan_service::operation::access::ADMINISTER;
-use banyan_service::operation::{Operation as _, ROWS};
+use banyan_service::pipeline::operation::access::ADMINISTER;
+use banyan_service::pipeline::operation::{Operation as _, ROWS};
 use banyan_wire::errors;
 use banyan_wire::v1::access_log_client::AccessLogClient;
 use banyan_wire::v1::cards_client::CardsClient;

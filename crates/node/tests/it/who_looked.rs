@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_service::clock::{Clock as _, SystemClock};
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::json::timestamp;
 use prost::Message as _;

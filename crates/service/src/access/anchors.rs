@@ -14,9 +14,10 @@ use super::chains::Chains;
 use super::receiver::Copies;
 use super::shipper::TICK;
 use crate::Service;
-use crate::directory::{limits::day_of, usage::Used};
-use crate::feed::events::events_in;
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
+use crate::sharing::directory::limits::day_of;
+use crate::sharing::directory::usage::Used;
+use crate::sharing::feed::events::events_in;
 
 /// How long records wait for an anchor unless one is urgent.
 const INTERVAL: Duration = Duration::from_secs(30);

@@ -21,7 +21,8 @@ pub(crate) mod verify;
 
 use std::time::Duration;
 
-use crate::{Service, jobs::Job};
+use crate::Service;
+use crate::cluster::jobs::Job;
 
 pub(crate) fn jobs(service: &Service, archive_after: Duration) -> Vec<Job> {
     let mut jobs = vec![shipper::ship_job(), shipper::prune_job(), anchors::job()];

@@ -14,9 +14,9 @@ use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{ErrorDetail, IdentifyRequest};
 use prost::Message as _;
 
-use crate::identification::search::CaseNumber;
-use crate::operation::{Operation as _, subject_of};
+use crate::cards::identification::search::CaseNumber;
 use crate::pipeline::access_log::Access;
+use crate::pipeline::operation::{Operation as _, subject_of};
 use crate::{CallContext, Service, ServiceParts};
 
 const WINDOW_MS: i64 = 60_000;

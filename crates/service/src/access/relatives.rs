@@ -6,7 +6,7 @@
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::ErrorDetail;
 
-use crate::operation::{Operation, Row};
+use crate::pipeline::operation::{Operation, Row};
 use crate::pipeline::purposes::CONSOLE_PURPOSE;
 use crate::{CallContext, Service};
 

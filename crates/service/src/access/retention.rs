@@ -11,7 +11,7 @@ use banyan_wire::internal_v1::{AccessSegment, ChainHead};
 use prost::Message as _;
 
 use super::chains::Chains;
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 
 const PERIOD_MAX: Duration = Duration::from_secs(3_600);
 const OBJECT_BYTES: usize = 1 << 20;

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::chains::{Chains, SHIPMENT_BYTES};
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 
 pub(super) const TICK: Duration = Duration::from_millis(500);
 const SHIP_TIMEOUT: Duration = Duration::from_secs(20);

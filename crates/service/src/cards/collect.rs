@@ -22,7 +22,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 use futures::{StreamExt as _, stream};
 
 use super::images::{store, store_error};
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::incomplete;
 use crate::{CallContext, Service};

@@ -20,7 +20,7 @@ use tokio::sync::Semaphore;
 
 use super::tasks::delegate;
 use super::viewer::Viewer;
-use crate::health::substitutes::shares_images_with_leader;
+use crate::cluster::health::substitutes::shares_images_with_leader;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
@@ -63,7 +63,7 @@ pub(crate) fn own_store(service: &Service) -> Result<&Objects, ErrorDetail> {
 /// Like [`store`], once the other voters have had the time to prove that they share it.
 pub(crate) async fn store_for_upload(service: &Service) -> Result<&Objects, ErrorDetail> {
     let store = store(service)?;
-    crate::health::stores::await_proof(service).await;
+    crate::cluster::health::stores::await_proof(service).await;
     Ok(store)
 }
 
@@ -224,7 +224,7 @@ pub(crate) async fn require_images(
     let mut needed = Vec::new();
     if let Command::Card(command) = &envelope.command {
         // No step may overtake a new leader's first report that it has a matcher.
-        Box::pin(crate::biometrics::require_matching(service)).await?;
+        Box::pin(crate::cards::biometrics::require_matching(service)).await?;
         if let CardStep::Capture(capture) = &command.step {
             let card = command.card.unwrap_or_default();
             for (at, hash) in &capture.images {

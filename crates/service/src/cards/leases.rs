@@ -10,7 +10,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
 use crate::Service;
-use crate::commands::submit::{is_new, next_place};
+use crate::pipeline::commands::submit::{is_new, next_place};
 
 /// Refuses a lease that names no signer, once the cluster records signers. A retry, or a lease that
 /// is refused anyway, gets its usual outcome.

@@ -20,7 +20,7 @@ use crate::pipeline::access_log::Purpose;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::ResponseBudget;
 use crate::pipeline::validation::{Faults, incomplete};
-use crate::places::Places;
+use crate::units::places::Places;
 use crate::{CallContext, Service};
 
 /// The most files, and history entries of each, in one response.

@@ -1,6 +1,8 @@
 //! Reads of cards, and their images. Card commands take the common write path.
 
+pub(crate) mod biometrics;
 pub(crate) mod collect;
+pub(crate) mod identification;
 pub(crate) mod image_faults;
 pub(crate) mod images;
 pub(crate) mod leases;

@@ -7,7 +7,7 @@ use banyan_domain::{CalendarDate, Text, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::name_to_wire;
 
-use crate::places::Places;
+use crate::units::places::Places;
 
 /// Why a card issued on `day` could not be printed. Every step up to the approval is checked,
 /// because the record can change in between.

@@ -12,7 +12,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::Service;
-use crate::commands::submit::{is_new, next_place};
+use crate::pipeline::commands::submit::{is_new, next_place};
 
 /// Whether a card is never valid here, given whether it is a specimen.
 pub(crate) async fn is_barred(service: &Service, is_specimen: bool) -> Result<bool, ErrorDetail> {

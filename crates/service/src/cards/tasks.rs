@@ -14,8 +14,9 @@ use banyan_wire::internal_v1::{CardTask, CardTaskResult};
 use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep};
 
-use crate::health::substitutes::{Need, substitutes};
-use crate::{Service, biometrics};
+use crate::Service;
+use crate::cards::biometrics;
+use crate::cluster::health::substitutes::{Need, substitutes};
 
 /// The tasks of one follower. This leaves streams of its connection for other calls.
 const TASKS_MAX: usize = 192;

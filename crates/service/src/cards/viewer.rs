@@ -9,7 +9,7 @@ use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, Vi
 use banyan_wire::cards::card_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
 
-use crate::biometrics::gallery::kept_record;
+use crate::cards::biometrics::gallery::kept_record;
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};

@@ -18,7 +18,7 @@ use banyan_wire::v1::{
 
 use super::plan::planned_members;
 use super::upgrade::upgrade_new_cluster;
-use crate::health::forecast::describe;
+use crate::cluster::health::forecast::describe;
 use crate::pipeline::errors::{self, not_leader};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};

@@ -16,8 +16,8 @@ use banyan_wire::v1::{Call, ClusterEvent, GetOverviewRequest};
 use futures::future::join_all;
 
 use super::timeline::{Timeline, event, outages};
-use crate::health::{Blocks, Check};
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::health::{Blocks, Check};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::{CallContext, Service};
 
 const FILE: &str = "history.json";

@@ -9,8 +9,8 @@ use banyan_storage::{Encryption, Pace};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 
-use crate::health::files::RESTART_CHECK;
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::health::files::RESTART_CHECK;
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::{CallContext, Service};
 
 const JOB: &str = "encryption";

@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep};
 use super::admin::{half, voters};
 use super::removal::check_outbox;
 use super::sites::parse_site;
-use crate::health::forecast::{Table, breaches, describe};
+use crate::cluster::health::forecast::{Table, breaches, describe};
 use crate::pipeline::errors::{not_formed, not_leader};
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};

@@ -1,11 +1,15 @@
 //! Cluster administration. No operation here reads personal data.
 
 pub(crate) mod admin;
+mod backup;
 mod drill_reports;
 pub(crate) mod drills;
+pub mod health;
 pub(crate) mod history;
+pub mod jobs;
 pub mod keys;
 pub(crate) mod members;
+pub mod metrics;
 pub(crate) mod overview;
 pub mod plan;
 mod removal;

@@ -9,7 +9,7 @@ use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::Service;
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 
 const LOG_CHECK_PERIOD: Duration = Duration::from_secs(5);
 const HOUR: Duration = Duration::from_secs(3_600);

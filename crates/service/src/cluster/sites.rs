@@ -18,7 +18,7 @@ use banyan_wire::v1::{BackupTarget, ErrorDetail, NewMember};
 
 use super::plan;
 use crate::Service;
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 

@@ -11,7 +11,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{ErrorDetail, SetTimeRequest, SetTimeResponse};
 
 use super::upgrade::{check_enabled, confirmed_progress};
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::pipeline::errors;
 use crate::{CallContext, Service};
 

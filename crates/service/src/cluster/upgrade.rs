@@ -14,7 +14,7 @@ use banyan_wire::v1::{
 };
 use futures::future::join_all;
 
-use crate::jobs::{Job, Outcome, Placement};
+use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::pipeline::consistency::barrier_detail;
 use crate::pipeline::errors;
 use crate::pipeline::errors::not_leader;

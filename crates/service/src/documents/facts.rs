@@ -20,8 +20,8 @@ use banyan_wire::v1::DocumentFact;
 
 use super::marriage;
 use super::refusal::Refusal;
-use crate::confirmation::statement::{self, Statement};
-use crate::places::{self, Places};
+use crate::documents::confirmation::statement::{self, Statement};
+use crate::units::places::{self, Places};
 
 /// How long an office may print the extract of an event that it registered for a non-resident.
 const REGISTRAR_DAYS: u16 = 30;

@@ -3,7 +3,7 @@
 use banyan_domain::{CommandName, PersonVersion, ViewFault};
 use banyan_storage::ReadView;
 
-use crate::persons::amendments::visit_standing;
+use crate::mistakes::amendments::visit_standing;
 
 /// The version that registered a marriage to the spouse whom the record names but has no link to.
 /// Its `since` is the marriage's date as corrected.

@@ -3,6 +3,7 @@
 //! A code carries a document's key facts and a digest of all of them. The verifying node rebuilds
 //! the facts from its own replica, so a document is valid only while all of it is true.
 
+pub mod confirmation;
 mod earlier;
 mod facts;
 pub(crate) mod issue;
@@ -12,7 +13,7 @@ pub(crate) mod parents;
 pub(crate) mod print;
 mod public;
 mod refusal;
-mod slip;
+pub(crate) mod slip;
 pub(crate) mod verify;
 
 use std::path::PathBuf;

@@ -12,7 +12,7 @@ use banyan_wire::v1::{ErrorDetail, IssuedDocument};
 use bytes::Bytes;
 
 use crate::pipeline::consistency::ReadSnapshot;
-use crate::places;
+use crate::units::places;
 use crate::{CallContext, Service};
 
 /// Crockford's base 32, which has no letters that look like digits.

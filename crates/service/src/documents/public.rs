@@ -11,9 +11,9 @@ use tokio::time::Instant;
 
 use super::slip::track;
 use super::verify::{METHOD, Signed, authenticate, check, invalid};
-use crate::directory::limits::Windowed;
-use crate::operation::Operation as _;
 use crate::pipeline::access_log::{Access, PUBLIC};
+use crate::pipeline::operation::Operation as _;
+use crate::sharing::directory::limits::Windowed;
 use crate::{Authenticated, CallContext, Deadline, Service};
 
 const TIMEOUT: Duration = Duration::from_secs(8);

@@ -11,8 +11,8 @@ use banyan_wire::v1::{self, ErrorDetail};
 use super::keys::Signer;
 use super::{issue, print};
 use crate::Service;
-use crate::persons::amendments::Amendments;
-use crate::places;
+use crate::mistakes::amendments::Amendments;
+use crate::units::places;
 
 /// Returns the code and the PDF. A reprint still names the officer who took the item in.
 pub(crate) fn slip(

@@ -12,11 +12,11 @@ use banyan_wire::v1::{self, ConfirmationValidity, DocumentValidity as Validity, 
 use super::earlier::{undo_additions, unrefine_status, without_details};
 use super::facts::{Stated, gather};
 use super::slip::track;
-use crate::confirmation::{statement, verify as legacy};
+use crate::documents::confirmation::{statement, verify as legacy};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::validation::Faults;
-use crate::places::Places;
+use crate::units::places::Places;
 use crate::{CallContext, Service};
 
 /// How long a check waits for the leader before it falls back on this node's copy.

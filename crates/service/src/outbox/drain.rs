@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::vouch::TIMEOUT;
 use super::{queue, require_writable};
 use crate::Service;
-use crate::jobs::{Job, Outcome, Placement, Run};
+use crate::cluster::jobs::{Job, Outcome, Placement, Run};
 use crate::pipeline::errors;
 use crate::pipeline::routing::{doubtful, is_transient};
 use crate::pipeline::upstream::Upstream;

@@ -14,9 +14,9 @@ use tokio::time::Instant;
 use super::read::scope;
 use super::viewer::Viewer;
 use super::{queue, require_enabled, require_officer};
-use crate::commands::batch::{authorise_at_key, parse};
-use crate::commands::submit::{judge, record_dry_run};
-use crate::operation::dispatch;
+use crate::pipeline::commands::batch::{authorise_at_key, parse};
+use crate::pipeline::commands::submit::{judge, record_dry_run};
+use crate::pipeline::operation::dispatch;
 use crate::pipeline::routing::{is_transient, serve_at_leader, settled};
 use crate::{CallContext, Deadline, Service};
 

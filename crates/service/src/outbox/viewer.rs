@@ -16,7 +16,7 @@ use banyan_wire::outbox::item_from_receipt;
 use banyan_wire::token::Token;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 
-use crate::biometrics::gallery::kept_record;
+use crate::cards::biometrics::gallery::kept_record;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::errors;
 use crate::pipeline::redaction::{denied, is_found, judge, show};

@@ -22,10 +22,10 @@ use tokio::time::Instant;
 
 use super::require_enabled;
 use crate::cluster::time::require_confirmed;
-use crate::commands::derived_keys::stored_outcome;
-use crate::commands::quota::Registration;
-use crate::commands::strangers;
-use crate::commands::submit::{
+use crate::pipeline::commands::derived_keys::stored_outcome;
+use crate::pipeline::commands::quota::Registration;
+use crate::pipeline::commands::strangers;
+use crate::pipeline::commands::submit::{
     is_hopeless, next_place, record_check, record_duplicates, refuses_key,
 };
 use crate::pipeline::consistency::barrier_detail;
@@ -268,7 +268,7 @@ impl Batch<'_> {
             office: None,
             reads_relatives: false,
             named_pin: None,
-            freshness: crate::operation::Freshness::Current,
+            freshness: crate::pipeline::operation::Freshness::Current,
         };
         let refusal = self.service.look_up_account(&mut context)?;
         let standing = match self.credential(actor, item)? {

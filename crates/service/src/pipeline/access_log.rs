@@ -18,8 +18,8 @@ use prost::Message as _;
 use super::consistency::ReadSnapshot;
 use super::{errors, purposes};
 use crate::access::anchors::counts_as_query;
-use crate::directory::identity::own_record;
-use crate::operation::released_by;
+use crate::pipeline::operation::released_by;
+use crate::sharing::directory::identity::own_record;
 use crate::{CallContext, Service};
 
 /// The principal and role in the record of a caller without an account.

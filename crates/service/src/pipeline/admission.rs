@@ -14,10 +14,10 @@ use tokio_util::sync::CancellationToken;
 use super::limiter::{ConcurrencyLimiter, Counted, Counter, Permit};
 use super::panics::contained;
 use crate::access::refusals::Refusals;
-use crate::caller::{Authenticated, CallContext, Deadline};
-use crate::clock::SharedClock;
-use crate::metrics::{InFlight, Metrics};
-use crate::operation::{Effect, Row};
+use crate::cluster::metrics::{InFlight, Metrics};
+use crate::pipeline::caller::{Authenticated, CallContext, Deadline};
+use crate::pipeline::clock::SharedClock;
+use crate::pipeline::operation::{Effect, Row};
 
 /// A handler gives up this much before the caller's own clock does, so that the answer still arrives: at most.
 const ANSWER_MARGIN_MAX: Duration = Duration::from_millis(100);

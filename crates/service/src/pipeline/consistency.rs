@@ -19,7 +19,7 @@ use futures::FutureExt as _;
 
 use super::errors;
 use super::purposes::Grant;
-use crate::operation::{Freshness, Operation as _};
+use crate::pipeline::operation::{Freshness, Operation as _};
 use crate::{CallContext, ServiceParts};
 
 /// A reader that was too late waits this long: a barrier is taken and applied well within it.

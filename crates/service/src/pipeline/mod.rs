@@ -4,9 +4,13 @@
 pub(crate) mod access_log;
 pub mod admission;
 pub mod bodies;
+pub(crate) mod caller;
+pub mod clock;
+pub mod commands;
 pub(crate) mod consistency;
 pub mod errors;
 pub mod limiter;
+pub mod operation;
 pub mod panics;
 pub(crate) mod purposes;
 pub(crate) mod redaction;

@@ -15,10 +15,10 @@ use banyan_wire::v1::{Call, ErrorDetail};
 use super::errors;
 use super::trust::speaks_for;
 use super::upstream::Upstream;
-use crate::commands::submit::check_write;
-use crate::health::substitutes::shares_images_with_leader;
-use crate::operation::{Effect, Freshness, Operation as _, Route, dispatch, route_of};
+use crate::cluster::health::substitutes::shares_images_with_leader;
 use crate::outbox::intake::submit_or_queue;
+use crate::pipeline::commands::submit::check_write;
+use crate::pipeline::operation::{Effect, Freshness, Operation as _, Route, dispatch, route_of};
 use crate::{CallContext, Service};
 
 /// A try that failed is not repeated sooner, unless leadership has moved.
@@ -33,9 +33,9 @@ const RELAYING_WAIT: Duration = Duration::from_millis(50);
 /// Serves an admitted call. The slower paths are boxed to keep the future small.
 pub(crate) async fn serve(service: &Service, context: &CallContext, method: Method) -> Answer {
     if let Method::Submit(request) = &method
-        && crate::lists::row_in(request).is_some()
+        && crate::person::lists::row_in(request).is_some()
     {
-        return Answer::Error(crate::lists::misplaced());
+        return Answer::Error(crate::person::lists::misplaced());
     }
     if let Method::Submit(request) = &method
         && request.queue

@@ -18,7 +18,7 @@ use banyan_wire::v1::{
     PersonResidence, Stay,
 };
 
-use crate::persons::amendments::visit_standing;
+use crate::mistakes::amendments::visit_standing;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{denied, is_found, judge_look_up};
 use crate::pipeline::validation::{Faults, incomplete};

@@ -4,9 +4,9 @@ use std::convert::Infallible;
 use std::sync::Mutex;
 
 use banyan_domain::{Actor, NodeId, Principal, Role};
-use banyan_service::clock::Clock;
-use banyan_service::metrics::Metrics;
+use banyan_service::cluster::metrics::Metrics;
 use banyan_service::pipeline::admission::BackpressureCheck;
+use banyan_service::pipeline::clock::Clock;
 use banyan_service::pipeline::limiter::ConcurrencyLimiter;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

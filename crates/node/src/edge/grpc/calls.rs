@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use banyan_service::operation::Operation;
 use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
 use banyan_service::pipeline::limiter::Permit;
+use banyan_service::pipeline::operation::Operation;
 use banyan_service::{CallContext, Service};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::unsent::Unsent;

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use banyan_service::operation::Operation as _;
+use banyan_service::pipeline::operation::Operation as _;
 use banyan_service::{MESSAGE_BYTES_MAX, Service};
 use banyan_wire::bounded;
 use banyan_wire::coalesce::Coalesced;

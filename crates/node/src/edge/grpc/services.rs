@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banyan_service::Service;
-use banyan_service::operation::Operation;
+use banyan_service::pipeline::operation::Operation;
 use banyan_wire::v1::access_log_server::AccessLog;
 use banyan_wire::v1::attachments_server::Attachments;
 use banyan_wire::v1::cards_server::Cards;

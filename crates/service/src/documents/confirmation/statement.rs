@@ -1,0 +1,142 @@
+//! Builds what a confirmation states from the registry.
+
+use banyan_domain::internal::read;
+use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::{
+    BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
+};
+use banyan_storage::ReadView;
+use banyan_wire::json::{date, word};
+use banyan_wire::person::{birth_date_to_wire, date_to_wire, pin_to_wire};
+use banyan_wire::v1::{DocumentFact, IssuedDocument, ResidenceStatement, StatedMember};
+use prost::Message as _;
+
+use crate::units::places::Places;
+
+pub(crate) const KIND: &str = "residence";
+const VALID_DAYS: u16 = 30;
+
+/// The last day on which a confirmation is valid.
+pub(super) fn expiry(issued: CalendarDate) -> CalendarDate {
+    issued.days_later(VALID_DAYS)
+}
+
+/// Makes a document a confirmation issued on that day.
+pub(crate) fn dated(document: IssuedDocument, issued: CalendarDate) -> IssuedDocument {
+    IssuedDocument {
+        kind: KIND.into(),
+        issued: issued.to_string(),
+        expires: expiry(issued).to_string(),
+        ..document
+    }
+}
+
+pub(crate) fn members(content: &ResidenceStatement) -> impl Iterator<Item = DocumentFact> {
+    content.members.iter().map(|it| DocumentFact {
+        name: format!("member.{}", word(it.relation().as_str_name(), "RELATION_")),
+        value: it.name.clone(),
+    })
+}
+
+pub(crate) struct Statement {
+    pub(crate) content: ResidenceStatement,
+    /// The persons it names, for the access record.
+    pub(crate) persons: Vec<PersonId>,
+    /// The date of birth and PIN of each of the content's members.
+    pub(crate) members: Vec<(BirthDate, String)>,
+    /// Only forms say that the person belongs to the household.
+    is_household_stated: bool,
+}
+
+impl Statement {
+    /// Returns `None` unless the person is alive, is not deleted and has a residence `today`.
+    pub(crate) fn of(
+        view: &ReadView,
+        person: &PersonVersion,
+        issued: CalendarDate,
+        today: CalendarDate,
+    ) -> Result<Option<Self>, ViewFault> {
+        let (data, units) = (&person.data, view.units()?.on(issued));
+        let facts = read(view, person, today)?;
+        let permanent = facts.registered_home();
+        let temporary = facts.record.data.temporary_residence.as_ref();
+        let temporary = temporary.map(|stay| stay.place());
+        let is_closed = person.is_closed() || view.is_withdrawn(person)?;
+        if person.death.is_some() || is_closed || permanent.or(temporary).is_none() {
+            return Ok(None);
+        }
+        let household = match person.residence {
+            Some(Residence::Registered { household, .. }) => view.household(household)?,
+            _ => None,
+        };
+        let (mut members, mut persons) = (Vec::new(), vec![person.person]);
+        let mut details = Vec::new();
+        for member in household.iter().flat_map(|household| household.living()) {
+            if let Some(record) = view.version(member.person)? {
+                members.push(StatedMember {
+                    name: record.data.name.full(),
+                    relation: member.to_head.relation().code(),
+                });
+                details.push((record.data.birth_date, pin_to_wire(record.pin.as_ref())));
+            }
+            if member.person != person.person {
+                persons.push(member.person);
+            }
+        }
+        let places = Places::of(view, units, person);
+        let content = ResidenceStatement {
+            pin: pin_to_wire(person.pin.as_ref()),
+            name: data.name.full(),
+            birth_date: Some(birth_date_to_wire(data.birth_date)),
+            permanent_residence: permanent
+                .map(|_| places.stated(PersonField::PermanentResidence))
+                .transpose()?
+                .unwrap_or_default(),
+            temporary_residence: temporary
+                .map(|_| places.stated(PersonField::TemporaryResidence))
+                .transpose()?
+                .unwrap_or_default(),
+            members,
+            issued: Some(date_to_wire(issued)),
+            expires: Some(date_to_wire(expiry(issued))),
+        };
+        Ok(Some(Self {
+            content,
+            persons,
+            members: details,
+            is_household_stated: person.has_residence_from_form(),
+        }))
+    }
+
+    /// The statement as it read before forms put the person into a household, if they did.
+    pub(super) fn without_household(mut self) -> Option<Self> {
+        self.content.members.clear();
+        self.members.clear();
+        self.persons.truncate(1);
+        self.is_household_stated.then_some(self)
+    }
+
+    pub(crate) fn facts(&self) -> Vec<DocumentFact> {
+        let it = &self.content;
+        let facts = [
+            ("name", it.name.clone()),
+            ("pin", it.pin.clone()),
+            ("birth_date", date(&it.birth_date.unwrap_or_default())),
+            ("permanent_residence", it.permanent_residence.clone()),
+            ("temporary_residence", it.temporary_residence.clone()),
+        ];
+        let facts = facts.map(|(name, value)| DocumentFact {
+            name: name.into(),
+            value,
+        });
+        facts
+            .into_iter()
+            .filter(|it| !it.value.is_empty())
+            .chain(members(it))
+            .collect()
+    }
+
+    pub(super) fn hash(&self) -> [u8; 32] {
+        blake3::hash(&self.content.encode_to_vec()).into()
+    }
+}

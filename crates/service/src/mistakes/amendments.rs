@@ -1,0 +1,116 @@
+//! Reads a history in which events were taken back or given another date.
+
+use banyan_domain::internal::{EventEffect, Feature, Standing};
+use banyan_domain::{CalendarDate, PersonId, PersonVersion, VersionNumber, View as _, ViewFault};
+use banyan_storage::ReadView;
+use banyan_wire::person::birth_date_to_wire;
+use banyan_wire::v1;
+
+use crate::Service;
+
+/// The versions of a record that amend an event, oldest first.
+pub(crate) struct Amendments(Vec<PersonVersion>);
+
+impl Amendments {
+    /// Reads those that follow a version.
+    pub(crate) fn after(
+        view: &ReadView,
+        person: PersonId,
+        after: VersionNumber,
+    ) -> Result<Self, ViewFault> {
+        let mut found = Vec::new();
+        view.visit_history(person, after, |version| {
+            found.extend(version.revision.amends.map(|_| version));
+            true
+        })?;
+        Ok(Self(found))
+    }
+
+    pub(crate) fn standing(&self, event: &PersonVersion) -> Standing {
+        Standing::of(event, &self.0)
+    }
+
+    /// Returns the latest amendment of an event.
+    pub(crate) fn of(&self, event: VersionNumber) -> Option<v1::Amendment> {
+        let mut all = self.0.iter().filter_map(|it| it.revision.amends);
+        let date = all
+            .rfind(|it| it.event == event)?
+            .date
+            .map(birth_date_to_wire);
+        Some(v1::Amendment {
+            version: event.get(),
+            date,
+        })
+    }
+
+    /// Describes the event of `made`, if it can be amended in the record as `newest` has it.
+    pub(crate) fn reversible(
+        &self,
+        before: Option<&PersonVersion>,
+        made: &PersonVersion,
+        newest: &PersonVersion,
+    ) -> Option<v1::ReversibleEvent> {
+        let effect = EventEffect::of(before, made)?;
+        let counts = match effect {
+            EventEffect::Void => true,
+            _ if newest.is_closed() => false,
+            // An annulment below feature level 4 names no version.
+            EventEffect::Death => newest.death.is_some(),
+            _ => true,
+        };
+        (counts && self.standing(made) != Standing::Reverted).then(|| v1::ReversibleEvent {
+            version: made.version.get(),
+            dated: effect.is_dated(made),
+        })
+    }
+}
+
+impl Service {
+    /// Whether the cluster's feature level lets events be taken back. Not part of the stable API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_reversals(&self) -> bool {
+        self.read_local(is_enabled).unwrap_or(false)
+    }
+}
+
+fn is_enabled(view: &ReadView) -> Result<bool, ViewFault> {
+    Ok(Feature::Reversals.is_on(view.features()?))
+}
+
+/// Whether a voided record still belongs in the lists of tasks.
+pub(crate) fn awaits_reinstatement(record: &PersonVersion) -> bool {
+    record.is_voided() && record.revision.request.is_some()
+}
+
+/// Whether a reversal can name the record. Its PIN may lead to another one by now.
+pub(crate) fn is_amendable(view: &ReadView, record: &PersonVersion) -> Result<bool, ViewFault> {
+    let holder = record
+        .pin
+        .map_or(Ok(None), |pin| view.person_by_pin(&pin))?;
+    Ok(is_enabled(view)? && holder.is_none_or(|it| it == record.person))
+}
+
+/// Visits the versions up to `known`, oldest first, each with its predecessor and its right date.
+/// Skips amendments, and the events that they have taken back.
+pub(crate) fn visit_standing(
+    view: &ReadView,
+    known: &PersonVersion,
+    mut visit: impl FnMut(Option<&PersonVersion>, &PersonVersion, Option<CalendarDate>),
+) -> Result<(), ViewFault> {
+    let mut versions = Vec::new();
+    view.visit_history(known.person, VersionNumber(0), |version| {
+        let has_more = version.version < known.version;
+        versions.push(version);
+        has_more
+    })?;
+    for (at, version) in versions.iter().enumerate() {
+        if let (None, Standing::Since(day)) = (
+            version.revision.amends,
+            Standing::of(version, &versions[at..]),
+        ) {
+            visit(versions[..at].last(), version, day);
+        }
+    }
+    Ok(())
+}

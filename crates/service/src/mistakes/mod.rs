@@ -1,0 +1,5 @@
+//! Reads that help to take back what was entered in error.
+
+pub(crate) mod amendments;
+mod deletions;
+mod imports;

@@ -1,0 +1,208 @@
+//! Turns the verdict on a row into an answer or a command.
+
+use std::sync::Arc;
+
+use banyan_domain::internal::{Classifier, RowClass, RowContext, RowTerms, correction_key};
+use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
+use banyan_domain::{
+    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
+    PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
+};
+use banyan_storage::{NameQuery, ReadView};
+use banyan_wire::internal::{change_refused, doubt_to_wire, report_to_wire, update_refused};
+use banyan_wire::person::{finding_to_wire, pin_to_wire};
+use banyan_wire::v1::batch_answer::Answer;
+use banyan_wire::v1::{self, outcome};
+
+use crate::pipeline::commands::batch::authorise_at_key;
+use crate::pipeline::redaction::{is_successor, with_fields};
+
+/// Records read for one name in one area.
+const NAMESAKES_MAX: usize = 500;
+
+/// What to do with a row.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a step is matched at once, and never stored"
+)]
+pub enum Step {
+    /// Nothing is written.
+    Answer(Answer),
+    /// Submit this, and add the report to its outcome.
+    Submit(Box<Authorised<Envelope>>, Box<v1::RowReport>),
+}
+
+/// Plans the rows of one caller on one state.
+pub struct Planner<'a> {
+    classifier: Classifier<'a, ReadView, Caller<'a>>,
+    caller: Caller<'a>,
+    /// The records that answers tell of, for the access log.
+    pub(super) seen: Vec<PersonId>,
+    /// Those that the caller may not read.
+    pub(super) strangers: Vec<PersonId>,
+}
+
+#[derive(Clone, Copy)]
+struct Caller<'a> {
+    view: &'a ReadView,
+    units: UnitsOn<'a>,
+    actor: &'a Actor,
+    today: CalendarDate,
+}
+
+impl RowContext for Caller<'_> {
+    fn search(
+        &self,
+        name: &PersonName,
+        born: Option<BirthDate>,
+        area: AreaCode,
+    ) -> Result<Vec<PersonId>, ViewFault> {
+        let query = NameQuery {
+            name,
+            born,
+            area: Some(area),
+            today: self.today,
+            limit: NAMESAKES_MAX,
+        };
+        let (found, _) = self.view.search(&query, |_| true)?;
+        Ok(found.iter().map(|(_, it)| it.person).collect())
+    }
+
+    fn may_read(&self, version: &PersonVersion) -> Result<bool, ViewFault> {
+        let record = Resource::record(self.actor, version, self.today);
+        Ok(
+            decide(self.units, self.actor, Action::ReadPerson, &record) == Ok(Fields::All)
+                || is_successor(self.view, self.units, self.actor, version)?,
+        )
+    }
+}
+
+fn outcome(result: outcome::Result, report: v1::RowReport) -> Step {
+    outcome_at(0, result, report)
+}
+
+fn outcome_at(time_ms: i64, result: outcome::Result, report: v1::RowReport) -> Step {
+    Step::Answer(Answer::Outcome(v1::Outcome {
+        time_ms,
+        replayed: matches!(result, outcome::Result::Accepted(_)),
+        result: Some(result),
+        row: Some(Box::new(report)),
+        ..Default::default()
+    }))
+}
+
+/// Names a record that already holds what a row says.
+fn present(record: Option<&PersonVersion>) -> outcome::Result {
+    outcome::Result::Accepted(record.map_or_else(Default::default, |it| v1::Accepted {
+        person_id: it.person.get(),
+        pin: pin_to_wire(it.pin.as_ref()),
+        version: it.version.get(),
+        ..Default::default()
+    }))
+}
+
+fn change(before: &PersonVersion, data: Arc<PersonData>) -> v1::RecordEffect {
+    let after = PersonVersion {
+        data,
+        ..before.clone()
+    };
+    v1::RecordEffect {
+        before: Some(with_fields(before, Fields::All)),
+        after: Some(with_fields(&after, Fields::All)),
+        ..Default::default()
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// Starts to plan rows.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn new(
+        view: &'a ReadView,
+        actor: &'a Actor,
+        today: CalendarDate,
+    ) -> Result<Self, ViewFault> {
+        let caller = Caller {
+            view,
+            units: view.units()?.on(today),
+            actor,
+            today,
+        };
+        Ok(Self {
+            classifier: Classifier::new(view, caller, today)?,
+            caller,
+            seen: Vec::new(),
+            strangers: Vec::new(),
+        })
+    }
+
+    /// Decides what to do with the row that `sent` would register.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn plan(&mut self, sent: &Envelope, terms: &RowTerms) -> Result<Step, ViewFault> {
+        let Some(verdict) = self.classifier.classify(sent, terms)? else {
+            return Ok(Step::Answer(Answer::Error(super::misplaced())));
+        };
+        self.seen.extend(verdict.record.iter().map(|it| it.person));
+        self.strangers.extend(verdict.stranger);
+        let mut report = report_to_wire(&verdict);
+        if verdict.is_replay {
+            report.set_class(v1::RowClass::New);
+        }
+        let refusal = match (verdict.record.as_ref(), verdict.class.clone()) {
+            (Some(record), RowClass::Changed(data)) if terms.update.is_some() => {
+                report.change = Some(change(record, data));
+                let Some(correction) = verdict.correction else {
+                    return Ok(outcome(present(Some(record)), report));
+                };
+                let envelope = Envelope {
+                    key: correction_key(sent.key, correction.expected_version),
+                    command: Command::CorrectPerson(Box::new(correction)),
+                    ..sent.clone()
+                };
+                return Ok(self.submit(envelope, report));
+            }
+            (_, RowClass::New(..)) if terms.update.is_some() => update_refused(),
+            (_, RowClass::New(head, form)) => {
+                let mut envelope = Envelope {
+                    head,
+                    ..sent.clone()
+                };
+                if let Command::RegisterPerson(it) | Command::ImportPerson(it, _) =
+                    &mut envelope.command
+                {
+                    **it = form;
+                }
+                return Ok(self.submit(envelope, report));
+            }
+            (_, RowClass::Same | RowClass::Stale) => {
+                let mut result = present(verdict.record.as_ref());
+                // The first answer may have been lost, and its time and findings with it.
+                let person = verdict.record.as_ref().map(|it| it.person);
+                let first = match person.or(verdict.stranger).filter(|_| verdict.is_replay) {
+                    Some(person) => self.caller.view.version_at(person, VersionNumber(1))?,
+                    None => None,
+                };
+                let time_ms = first.map_or(0, |it| it.provenance.time.get());
+                if let outcome::Result::Accepted(it) = &mut result
+                    && let Some(record) = verdict.record.filter(|_| verdict.is_replay)
+                {
+                    it.findings = record.findings.iter().map(finding_to_wire).collect();
+                }
+                return Ok(outcome_at(time_ms, result, report));
+            }
+            (_, RowClass::Changed(_)) => change_refused(&verdict),
+            (_, RowClass::Ambiguous(doubt, field)) => doubt_to_wire(doubt, verdict.key, field),
+        };
+        Ok(outcome(outcome::Result::Rejected(refusal), report))
+    }
+
+    fn submit(&self, envelope: Envelope, report: v1::RowReport) -> Step {
+        match authorise_at_key(self.caller.units, envelope) {
+            Ok(envelope) => Step::Submit(Box::new(envelope), Box::new(report)),
+            Err(detail) => Step::Answer(Answer::Error(detail)),
+        }
+    }
+}

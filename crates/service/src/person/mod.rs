@@ -1,0 +1,13 @@
+//! Reads of persons.
+
+pub(crate) mod batch_get;
+pub(crate) mod cursors;
+mod encoded;
+pub(crate) mod find;
+pub(crate) mod lists;
+pub(crate) mod lookup;
+pub(crate) mod reading;
+mod reference;
+pub(crate) mod scan;
+pub(crate) mod scope;
+mod selection;

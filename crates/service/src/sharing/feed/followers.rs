@@ -1,0 +1,178 @@
+//! Who has a person on a list of customers, and the citizen's say in it.
+
+use banyan_domain::internal::Feature;
+use banyan_domain::law::policy::Denial;
+use banyan_domain::sharing::directory::{Details, EntryKind};
+use banyan_domain::{PersonVersion, View, ViewFault};
+use banyan_storage::ReadView;
+use banyan_wire::directory::entry_id;
+use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
+use banyan_wire::v1::{self, ErrorDetail, FollowerAction};
+
+use super::listings::Term;
+use super::update::commit;
+use crate::access::query::{not_found, parse_person};
+use crate::cluster::upgrade::require_level;
+use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::purposes::{Grant, current, grants};
+use crate::pipeline::redaction::denied;
+use crate::pipeline::validation::{Faults, incomplete};
+use crate::sharing::directory::query::labels;
+use crate::{CallContext, Service};
+
+pub(crate) async fn list_followers(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::ListFollowersRequest,
+) -> Result<Logged<v1::ListFollowersResponse>, ErrorDetail> {
+    let (mut faults, citizen) = (Faults::default(), context.actor().citizen());
+    let purpose = faults.purpose(&request.purpose).flatten();
+    let asked = parse_person(&mut faults, &request.pin);
+    faults.none(())?;
+    let reading = service
+        .open_reading(context, request.consistency.as_ref())
+        .await?;
+    let person = match (citizen, asked) {
+        (Some(own), _) => reading.read(|view| view.version(own))?,
+        (None, Some(asked)) => reading.read(|view| view.get_by(&asked))?,
+        (None, None) => return Err(incomplete("a pin is required")),
+    };
+    let access = Access::new(
+        "ListFollowers",
+        purpose,
+        person.iter().map(|it| it.person).collect(),
+    );
+    let Some(person) = person else {
+        service.disclose(context, reading, access, drop).await?;
+        return Err(not_found());
+    };
+    let now_ms = citizen.map(|_| service.clock.now_ms());
+    let read = move || {
+        let followers = reading.read(|view| {
+            let mut found = Vec::new();
+            for list in view.customer_lists()? {
+                if let Some(it) = follower(view, &list, &person, now_ms)?
+                    && is_in_use(view, &list)?
+                {
+                    found.push(it);
+                }
+            }
+            Ok(found)
+        })?;
+        Ok((followers, reading))
+    };
+    let (followers, reading) = service.read_apart(context, read).await?;
+    let response = |as_of| v1::ListFollowersResponse { followers, as_of };
+    service.disclose(context, reading, access, response).await
+}
+
+/// Whether a list still decides whose events its organisation gets.
+fn is_in_use(view: &ReadView, list: &FeedName) -> Result<bool, ViewFault> {
+    let granted = grants(view, &list.organisation)?;
+    let purpose = Grant::of(view, &list.id)?;
+    Ok(purpose.is_some_and(|it| it.terms.customers_only && granted.contains(&it.id)))
+}
+
+/// A list's hold on a person. With `now_ms`, it is left out until its purpose's delay has passed.
+fn follower(
+    view: &ReadView,
+    list: &FeedName,
+    person: &PersonVersion,
+    now_ms: Option<i64>,
+) -> Result<Option<v1::Follower>, ViewFault> {
+    let mut listings = Vec::new();
+    for record in person.all_records() {
+        listings.extend(
+            view.listing(list, record)?
+                .filter(|it| it.is_in_force() || it.refused),
+        );
+    }
+    let purpose = listings
+        .first()
+        .map_or(Ok(None), |_| Grant::of(view, &list.id))?;
+    let Some(purpose) = purpose else {
+        return Ok(None);
+    };
+    let mut terms = Vec::new();
+    for listing in listings.iter().filter(|it| it.is_in_force()) {
+        let term = Term::of(view, listing, &purpose)?;
+        // A shorter delay applies at once, and a longer one to new listings.
+        let stored = banyan_wire::cards::given(listing.visible_from_ms).unwrap_or(i64::MAX);
+        let visible_from = stored.min(term.listed.get() + purpose.delay_ms());
+        let is_visible = purpose.delay_ms() == 0 || now_ms.is_none_or(|it| visible_from <= it);
+        terms.extend(is_visible.then_some(term));
+    }
+    let term = terms.into_iter().max_by_key(|it| it.last_day);
+    if term.is_none() && !listings.iter().any(|it| it.refused) {
+        return Ok(None);
+    }
+    let organisation = current(view, EntryKind::Organisation, &list.organisation)?;
+    let kinds = purpose.feed.iter().flat_map(|it| &it.kinds);
+    Ok(Some(v1::Follower {
+        organisation: list.organisation.clone(),
+        organisation_title: match organisation.map(|it| it.entry.details) {
+            Some(Details::Organisation(it)) => it.title.as_str().into(),
+            _ => String::new(),
+        },
+        purpose: list.id.clone(),
+        purpose_title: purpose.title.as_str().into(),
+        kinds: kinds.map(|it| it.label().into()).collect(),
+        released: labels(&purpose.released)
+            .into_iter()
+            .map(String::from)
+            .collect(),
+        may_end: term.is_some(),
+        listing: term.as_ref().map(Term::to_wire),
+    }))
+}
+
+pub(crate) async fn change_follower(
+    service: &Service,
+    context: &CallContext,
+    request: &v1::ChangeFollowerRequest,
+) -> Result<v1::ChangeFollowerResponse, ErrorDetail> {
+    let actor = context.actor();
+    let own = actor.citizen().ok_or_else(|| denied(actor, Denial::Role))?;
+    let mut faults = Faults::default();
+    faults.take("organisation", entry_id(&request.organisation));
+    faults.take("purpose", entry_id(&request.purpose));
+    let list = faults.none(FeedName {
+        organisation: request.organisation.clone(),
+        id: request.purpose.clone(),
+    })?;
+    let method = match request.action() {
+        FollowerAction::Unspecified => return Err(incomplete("an action is required")),
+        FollowerAction::End => "EndListing",
+        FollowerAction::Allow => "AllowListing",
+    };
+    require_level(service, context, Feature::ListingsEnd.level()).await?;
+    let plan = |reading: &ReadSnapshot| {
+        let now_ms = service.clock.now_ms();
+        let person = reading
+            .read(|view| view.version(own))?
+            .ok_or_else(not_found)?;
+        // A hidden listing gets the same answer as none.
+        let Some(seen) = reading.read(|view| follower(view, &list, &person, Some(now_ms)))? else {
+            return Ok(None);
+        };
+        let ends = request.action() == FollowerAction::End;
+        let mut change = CustomerChange {
+            list: Some(list.clone()),
+            time_ms: now_ms,
+            ..Default::default()
+        };
+        for record in person.all_records() {
+            match reading.read(|view| view.listing(&list, record))? {
+                Some(it) if ends && seen.may_end && it.is_in_force() => {
+                    change.refuse.push(record.get())
+                }
+                Some(it) if !ends && it.refused => change.allow.push(record.get()),
+                _ => {}
+            }
+        }
+        Ok((change.refuse.len() + change.allow.len() > 0).then_some(Change::Customers(change)))
+    };
+    let (_, changed) = commit(service, context, (method, &list.to_string()), &plan).await?;
+    Ok(v1::ChangeFollowerResponse { changed })
+}
