@@ -1,44 +1,46 @@
 //! banyan: the one command for operators, registrars at a terminal, importers and drills.
 //!
 //! Each noun has a file under `commands`; what they share is how they fail (`failure`), how they answer (`output`)
-//! and how they end (`exit`). `commands::schema` lists the shape of each answer.
+//! and how they end (`exit`). `shell::schema` lists the shape of each answer.
 
-mod as_of;
-mod checkpoint;
-mod commands;
-mod exit;
-mod failure;
-mod field_flags;
-mod freshness;
-mod global;
-mod help;
-mod input;
-mod moment;
-mod new_file;
-mod next;
-mod output;
-mod progress;
-mod record;
-mod rejects;
-mod session;
+mod access;
+mod cards;
+mod civil;
+mod cluster;
+mod console;
+mod dev;
+mod documents;
+mod mistakes;
+mod outbox;
+mod person;
+mod registers;
+mod residence;
+mod sharing;
+mod shell;
+mod statistics;
 mod units;
 
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-use commands::{
-    access, attachment, backup, biometric, birth, card, cluster, completions, correction, customer,
-    death, demo, digest, directory, drill, duplicate, events, explain, household, import, job, key,
-    leader, link, member, officer, person, pin, pki, quality, recover, residence, stats, stay,
-    subscription, synth, unit, upgrade, verify, whoami,
-};
-use exit::Exit;
-use failure::Failure;
-use global::Global;
-use next::Typed;
+use cards::biometric;
+use civil::{birth, death, link};
+use cluster::{backup, digest, drill, job, key, leader, member, pki, recover, upgrade, verify};
+use dev::{demo, synth};
+use mistakes::duplicate;
 use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::stat::{Mode, umask};
+use person::{import, pin};
+use registers::{attachment, correction, officer};
+use residence::{household, stay};
+use sharing::{customer, directory, events, subscription};
+use shell::exit::Exit;
+use shell::failure::Failure;
+use shell::global::Global;
+use shell::next::Typed;
+use shell::{completions, explain, whoami};
+use statistics::quality;
 
 /// An import allocates some hundred strings for each row. With glibc's allocator that was a quarter of its time.
 #[global_allocator]
@@ -46,7 +48,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Command-line client for the Banyan population registry.
 #[derive(Debug, Parser)]
-#[command(name = "banyan", version, after_help = ENDINGS, max_term_width = help::WIDTH_MAX)]
+#[command(name = "banyan", version, after_help = ENDINGS, max_term_width = shell::help::WIDTH_MAX)]
 #[command(long_version = banyan_domain::VERSION_TEXT.as_str())]
 struct Cli {
     #[command(flatten)]
@@ -82,7 +84,7 @@ enum Noun {
     Household(household::Command),
     /// Moves between wards
     #[command(subcommand)]
-    Move(commands::moves::Command),
+    Move(residence::moves::Command),
     /// Temporary residences and short stays
     #[command(subcommand)]
     Stay(stay::Stay),
@@ -91,7 +93,7 @@ enum Noun {
     Absence(stay::Absence),
     /// ID cards
     #[command(subcommand)]
-    Card(card::Command),
+    Card(cards::Command),
     /// Fingerprint checks
     #[command(subcommand)]
     Biometric(biometric::Command),
@@ -118,7 +120,7 @@ enum Noun {
     Attachment(attachment::Command),
     /// Commands queued while a node was cut off
     #[command(subcommand)]
-    Outbox(commands::outbox::Command),
+    Outbox(outbox::Command),
     /// The change feed
     #[command(subcommand)]
     Events(events::Command),
@@ -130,12 +132,12 @@ enum Noun {
     Customer(customer::Command),
     /// Signed extracts, notices and confirmations
     #[command(subcommand)]
-    Document(commands::document::Command),
+    Document(documents::Command),
     /// Show your role, organisation and purposes
     Whoami,
     /// Administrative units
     #[command(subcommand)]
-    Unit(unit::Command),
+    Unit(units::Command),
     /// Who read the registry
     #[command(subcommand)]
     Access(access::Access),
@@ -146,14 +148,14 @@ enum Noun {
     #[command(subcommand)]
     Quality(quality::Command),
     /// Show population statistics, from the country down to wards
-    Stats(stats::Stats),
+    Stats(statistics::Stats),
     /// Import collection forms from a CSV, Excel, JSON Lines or XML file
     Import(import::Import),
     /// Generate a synthetic population as a file of forms
     Synth(synth::Synth),
     /// Hosts that match a topology file
     #[command(subcommand)]
-    Deploy(commands::deploy::Command),
+    Deploy(cluster::deploy::Command),
     /// Real and local clusters
     #[command(subcommand)]
     Cluster(cluster::Command),
@@ -190,11 +192,11 @@ enum Noun {
     /// Run an end-to-end demo and check the system's guarantees
     Demo(demo::Demo),
     /// Print a one-time link to the web console, and serve it until interrupted
-    Console(commands::console::Console),
+    Console(console::Console),
     /// Explain an error code
     Explain(explain::Explain),
     /// Print the JSON Schema of a command's --json output
-    Schema(commands::schema::Schema),
+    Schema(shell::schema::Schema),
     /// Print a completion script for a shell
     Completions(completions::Completions),
     /// Write the man pages into a directory
@@ -209,7 +211,7 @@ fn main() -> ExitCode {
     umask(Mode::S_IRWXG | Mode::S_IRWXO);
     // A core file would hold them too. Lowering a limit is always permitted.
     let _ = setrlimit(Resource::RLIMIT_CORE, 0, 0);
-    let parsed = help::attach(Cli::command())
+    let parsed = shell::help::attach(Cli::command())
         .try_get_matches()
         .and_then(|matches| Ok((Typed::of(&matches), Cli::from_arg_matches(&matches)?)));
     let (typed, cli) = match parsed {
@@ -249,14 +251,14 @@ fn refused_arguments(error: &clap::Error) -> ExitCode {
             .next()
             .unwrap_or_default();
         let failure = Failure::usage(message.trim()).with_next("banyan help");
-        failure.print(output::Output { json: true });
+        failure.print(shell::output::Output { json: true });
         return failure.exit.into();
     }
     // clap quotes arguments, and passes their escape sequences on to a terminal.
     if error.use_stderr()
         && std::env::args_os().any(|it| it.to_string_lossy().contains(char::is_control))
     {
-        output::note(error.render().to_string().trim_end());
+        shell::output::note(error.render().to_string().trim_end());
         return Exit::Usage.into();
     }
     // Nothing can be done about a terminal that cannot be written to.
@@ -282,28 +284,28 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Subscription(command) => Box::pin(subscription::run(global, command)).await,
         Noun::Attachment(command) => Box::pin(attachment::run(global, command)).await,
         Noun::Correction(command) => Box::pin(correction::run(global, command)).await,
-        Noun::Document(command) => commands::document::run(global, command).await,
-        Noun::Outbox(command) => Box::pin(commands::outbox::run(global, command)).await,
+        Noun::Document(command) => documents::run(global, command).await,
+        Noun::Outbox(command) => Box::pin(outbox::run(global, command)).await,
         Noun::Whoami => whoami::run(global).await,
         Noun::Officer(command) => officer::run(global, command).await,
         Noun::Duplicate(command) => duplicate::run(global, command).await,
         Noun::Link(noun) => link::run(global, noun).await,
         Noun::Residence(command) => residence::run(global, command).await,
         Noun::Household(command) => household::run(global, command).await,
-        Noun::Move(command) => Box::pin(commands::moves::run(global, command)).await,
+        Noun::Move(command) => Box::pin(residence::moves::run(global, command)).await,
         Noun::Stay(command) => stay::stay(global, command).await,
         Noun::Absence(command) => stay::absence(global, command).await,
         Noun::Biometric(command) => Box::pin(biometric::run(global, command)).await,
-        Noun::Card(command) => Box::pin(card::run(global, command)).await,
+        Noun::Card(command) => Box::pin(cards::run(global, command)).await,
         Noun::Pin(command) => pin::run(global, command).await,
-        Noun::Unit(command) => unit::run(global, command).await,
+        Noun::Unit(command) => units::run(global, command).await,
         Noun::Access(command) => access::access(global, command).await,
         Noun::Audit(command) => access::audit(global, command).await,
         Noun::Quality(command) => quality::run(global, command).await,
-        Noun::Stats(command) => stats::run(global, command).await,
+        Noun::Stats(command) => statistics::run(global, command).await,
         Noun::Import(command) => import::run(global, &command).await,
         Noun::Synth(command) => synth::run(global, &command).await,
-        Noun::Deploy(command) => Box::pin(commands::deploy::run(global, command)).await,
+        Noun::Deploy(command) => Box::pin(cluster::deploy::run(global, command)).await,
         Noun::Cluster(command) => cluster::run(global, command).await,
         Noun::Leader(command) => leader::run(global, &command).await,
         Noun::Member(command) => member::run(global, &command).await,
@@ -317,9 +319,9 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Drill(command) => drill::run(global, command).await,
         Noun::Pki(command) => pki::run(global, &command),
         Noun::Demo(command) => demo::run(global, command).await,
-        Noun::Console(command) => Box::pin(commands::console::run(global, &command)).await,
+        Noun::Console(command) => Box::pin(console::run(global, &command)).await,
         Noun::Explain(command) => explain::run(global, &command),
-        Noun::Schema(command) => commands::schema::run(global, &command),
+        Noun::Schema(command) => shell::schema::run(global, &command),
         Noun::Completions(command) => completions::run(global, &command),
         Noun::Manual { directory } => completions::manual(&directory),
     }

@@ -1,0 +1,4 @@
+//! The demo and synthetic data.
+
+pub(crate) mod demo;
+pub(crate) mod synth;

@@ -1,0 +1,5 @@
+//! Taking back what was entered in error.
+
+pub(crate) mod duplicate;
+pub(crate) mod revert;
+pub(crate) mod void;

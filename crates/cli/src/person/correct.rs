@@ -1,0 +1,253 @@
+//! `banyan person correct`: replaces the given fields of a record and keeps the others.
+
+use banyan_wire::person::places_mut;
+use banyan_wire::v1::{self, command::Kind, consistency::Level};
+use clap::{ArgGroup, Args};
+
+use crate::shell::exit::Exit;
+use crate::shell::failure::Failure;
+use crate::shell::field_flags::{FieldFlags, GROUP};
+use crate::shell::global::Global;
+use crate::shell::input::{Faults, whose};
+use crate::shell::paper::{BY_COURT, Paper, civil};
+use crate::shell::session::{Session, Usual};
+use crate::shell::write::{self, Write};
+use crate::units::names;
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new(GROUP).required(true).multiple(true))]
+pub(crate) struct Correct {
+    /// Personal identification number; `-` reads it from standard input
+    #[arg(value_name = "PIN")]
+    pin: String,
+    /// Record version you last read; the command is rejected if the record has changed since
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..))]
+    expected_version: u32,
+    /// Brief reason, stored in the record's history
+    #[arg(long, value_name = "WORDS")]
+    reason: String,
+    /// Record a change effective from this date, instead of correcting an error
+    ///
+    /// Name, sex, nationality and ethnicity need a civil-status extract as the source document.
+    /// Religion, alternative name and contact details need an update form. Without this option,
+    /// the old value is treated as never having been correct.
+    #[arg(long, value_name = "DATE")]
+    since: Option<String>,
+    /// The source document is a court decision instead of an update form (DC02)
+    #[arg(long)]
+    by_court: bool,
+    #[command(flatten)]
+    items: FieldFlags<false>,
+    /// Change nothing, but close a task that asks for a review, as after a death or a parting
+    #[arg(long, group = GROUP)]
+    reviewed: bool,
+    #[command(flatten)]
+    paper: Paper,
+    #[command(flatten)]
+    write: Write,
+}
+
+pub(crate) async fn run(global: &Global, correct: Correct) -> Result<Exit, Failure> {
+    let number = whose(&correct.pin)?;
+    // Invalid arguments are reported before the record is read.
+    let mut faults = Faults::default();
+    correct
+        .items
+        .apply(&mut v1::PersonData::default(), &mut faults);
+    faults.check()?;
+    let session = Session::open(global, Usual::Nobody)?;
+    let data = read(&session, &number, &correct).await?;
+    let mut faults = Faults::default();
+    let mut command = command_of(&correct, number, data, &mut faults);
+    write::check(&command, faults.0)?;
+    let on = names::issued(&command).or(correct.write.day());
+    if let Some(Kind::CorrectPerson(record)) = &mut command.kind
+        && let Some(data) = &mut record.data
+    {
+        names::fill_in(&session, on, correct.places(data)).await?;
+    }
+    write::submit(global, &correct.write, command).await
+}
+
+/// The version that the officer has read, and not the newest: a retry must ask for the same, also after the first try has changed the record.
+async fn read(session: &Session, pin: &str, correct: &Correct) -> Result<v1::PersonData, Failure> {
+    let version = correct.expected_version;
+    let request = v1::GetHistoryRequest {
+        pin: pin.to_owned(),
+        after_version: version - 1,
+        consistency: Some(v1::Consistency {
+            level: Some(Level::Linearizable(v1::Linearizable {})),
+            forward: true,
+        }),
+        purpose: "correction".to_owned(),
+        ..v1::GetHistoryRequest::default()
+    };
+    let history = session
+        .client
+        .get_history(session.node.as_deref(), request)
+        .await?;
+    let mut versions = history.answer.versions.into_iter();
+    let read = versions.find(|one| one.version == version).ok_or_else(|| {
+        let text = "no person has this number, or the record has no such version yet";
+        let missing = Failure::new(Exit::NotFound, text).with_next("banyan person get -");
+        if pin.starts_with('R') {
+            missing.with_advice("If a PIN has since been assigned, look the person up by PIN.")
+        } else {
+            missing
+        }
+    })?;
+    if !read.withheld.is_empty() {
+        let text = "you cannot correct this record because you may not read all of it";
+        let denied = Failure::new(Exit::Denied, text);
+        // What may be seen follows from the record as it is now.
+        return Err(if correct.write.is_retry() {
+            denied.with_advice(
+                "The earlier attempt may have taken effect, and moved the person out of your area: ask the centre for the record's history.",
+            )
+        } else {
+            denied
+        });
+    }
+    Ok(read.data.unwrap_or_default())
+}
+
+fn command_of(
+    correct: &Correct,
+    pin: String,
+    mut data: v1::PersonData,
+    faults: &mut Faults,
+) -> v1::Command {
+    correct.items.apply(&mut data, faults);
+    let since = correct.since.as_deref();
+    let since = since.and_then(|date| faults.date("--since", date));
+    let paper = match since {
+        _ if correct.by_court => BY_COURT,
+        // What is declared stands on the same form; nobody decides on it.
+        Some(_) if correct.is_declared() => {
+            (v1::LegalBasis::Correction, v1::DocumentKind::UpdateForm)
+        }
+        Some(_) => civil(v1::DocumentKind::CivilStatusExtract),
+        None => (v1::LegalBasis::Correction, v1::DocumentKind::UpdateForm),
+    };
+    let record = Kind::CorrectPerson(Box::new(v1::CorrectPerson {
+        pin,
+        expected_version: correct.expected_version,
+        data: Some(data),
+        reason: correct.reason.clone(),
+        since,
+    }));
+    correct.paper.carries(paper, record, faults)
+}
+
+impl Correct {
+    /// Whether nothing changes that an office or a court has to decide on.
+    fn is_declared(&self) -> bool {
+        !self.items.has(|entry| entry.field.info().decided)
+    }
+
+    /// The places in `data` that were typed.
+    fn places<'a>(&self, data: &'a mut v1::PersonData) -> Vec<&'a mut v1::Place> {
+        let places = places_mut(data).into_iter();
+        let typed = places.filter(|(field, _)| self.items.has(|entry| entry.field == *field));
+        typed.filter_map(|(_, place)| place.as_mut()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        correct: Correct,
+    }
+
+    fn typed(items: &[&str]) -> Result<Correct, clap::Error> {
+        let line = "x 001085000001 --expected-version 3 --reason misspelt --office HT.01.001.00001 --document 7";
+        let line = line.split(' ').chain(items.iter().copied());
+        Line::try_parse_from(line).map(|line| line.correct)
+    }
+
+    fn record() -> v1::PersonData {
+        v1::PersonData {
+            name: banyan_wire::text::split_name("Nguyễn Văn An"),
+            birth_date: Some(v1::Date {
+                year: 1985,
+                month: 5,
+                day: 1,
+            }),
+            sex: v1::Sex::Male.into(),
+            birth_registration_place: banyan_wire::text::place("01").ok(),
+            nationalities: vec!["VN".into()],
+            religion: "01".into(),
+            blood_group: v1::BloodGroup::A.into(),
+            ..v1::PersonData::default()
+        }
+    }
+
+    #[test]
+    fn correcting_a_parents_name_keeps_the_pin() {
+        let correct = typed(&[
+            "--father",
+            "Lò Văn Sơn",
+            "--mother",
+            "Vi Thị Na",
+            "--cmnd",
+            "187 000 001",
+        ])
+        .unwrap();
+        let mut data = record();
+        data.father.get_or_insert_default().pin = "001060000001".into();
+        correct.items.apply(&mut data, &mut Faults::default());
+        let father = data.father.unwrap();
+        assert_eq!(father.pin, "001060000001");
+        assert_eq!(father.name.unwrap().given, "Sơn");
+        assert_eq!(data.mother.unwrap().name.unwrap().given, "Na");
+        assert_eq!(data.cmnd, "187000001");
+    }
+
+    #[test]
+    fn what_is_not_named_stays() {
+        let correct = typed(&["--name", "Nguyễn Văn Ân", "--blood-group", ""]).unwrap();
+        let mut faults = Faults::default();
+        let command = command_of(&correct, correct.pin.clone(), record(), &mut faults);
+        assert!(write::check(&command, faults.0).is_ok());
+        let Some(Kind::CorrectPerson(corrected)) = command.kind else {
+            panic!("another command");
+        };
+        let expected = v1::PersonData {
+            name: banyan_wire::text::split_name("Nguyễn Văn Ân"),
+            blood_group: 0,
+            ..record()
+        };
+        assert_eq!(corrected.data, Some(expected));
+        assert_eq!(corrected.expected_version, 3);
+    }
+
+    #[test]
+    fn a_correction_of_nothing_is_none() {
+        assert!(typed(&[]).is_err());
+    }
+
+    #[test]
+    fn only_places_that_were_typed_are_filled_in() {
+        let ward = |code: &str| {
+            Some(v1::Place {
+                ward: code.to_owned(),
+                ..v1::Place::default()
+            })
+        };
+        let mut data = v1::PersonData {
+            native_place: ward("00001"),
+            current_residence: ward("16663"),
+            ..v1::PersonData::default()
+        };
+        let correct = typed(&["--name", "Siu", "--current-residence", "16663"]).unwrap();
+        let places = correct.places(&mut data);
+        let wards: Vec<&str> = places.iter().map(|place| place.ward.as_str()).collect();
+        assert_eq!(wards, ["16663"], "the others stay as they are on record");
+    }
+}

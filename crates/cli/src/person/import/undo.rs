@@ -1,0 +1,225 @@
+//! `banyan import --undo`: voids the records of an import that no office has used since.
+
+use banyan_client::{CallError, Submission, SubmitOptions, new_key};
+use banyan_domain::ImportId;
+use banyan_import::internal::{UndoState, UndoStep};
+use banyan_wire::v1;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::Import;
+use crate::shell::exit::Exit;
+use crate::shell::failure::Failure;
+use crate::shell::global::Global;
+use crate::shell::output::{table, text_of};
+use crate::shell::session::{Session, Usual};
+use crate::shell::write::check;
+
+/// With `--undo`.
+#[derive(Default, Serialize, JsonSchema)]
+pub(crate) struct Shape {
+    dry_run: bool,
+    import_id: String,
+    /// `requested`, `voided` or `withdrawn`.
+    step: &'static str,
+    records: usize,
+    /// Records for which this run, or an earlier one, has taken the step.
+    done: usize,
+    /// Of those, the records whose request was open before this run.
+    #[serde(skip)]
+    already_requested: usize,
+    kept: Vec<Kept>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Kept {
+    pin: String,
+    reason: String,
+}
+
+pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Result<Exit, Failure> {
+    check(&command(import, id, "R1"), Vec::new())?;
+    let session = Session::open(global, Usual::Nobody)?;
+    let (step, done) = match (import.step.approve, import.step.withdraw) {
+        (true, _) => (UndoStep::Approve, "voided"),
+        (_, true) => (UndoStep::Withdraw, "withdrawn"),
+        _ => (UndoStep::Request, "requested"),
+    };
+    let mut shape = Shape {
+        dry_run: import.dry_run,
+        import_id: id.to_string(),
+        step: done,
+        ..Shape::default()
+    };
+    let open = list(&session, step, &mut shape).await?;
+    if shape.records == 0 {
+        return Err(Failure::new(
+            Exit::NotFound,
+            "no record that you may list was made by this import",
+        ));
+    }
+    let send = |commands| submit(&session, import.dry_run, commands);
+    let kept = step
+        .take(&open, |(pin, _)| command(import, id, pin), send)
+        .await?;
+    shape.done += open.len() - kept.len();
+    let is_requested = |at: usize| open[at].1 == UndoState::Requested;
+    shape.already_requested = (0..open.len()).filter(|at| is_requested(*at)).count()
+        - kept.iter().filter(|it| is_requested(it.0)).count();
+    shape
+        .kept
+        .extend(kept.into_iter().map(|(at, refusal)| Kept {
+            pin: open[at].0.clone(),
+            reason: refusal.message,
+        }));
+    global.output().answer(&shape, || text(import, &shape));
+    Ok(if shape.kept.is_empty() {
+        Exit::Done
+    } else {
+        Exit::Partial
+    })
+}
+
+/// Returns the import's open records, and accounts for the closed ones.
+async fn list(
+    session: &Session,
+    step: UndoStep,
+    shape: &mut Shape,
+) -> Result<Vec<(String, UndoState)>, Failure> {
+    let mut scan = session.client.scan_persons(
+        None,
+        v1::ScanPersonsRequest {
+            import_id: shape.import_id.clone(),
+            page_size: 1_000,
+            consistency: Some(v1::Consistency {
+                level: Some(v1::consistency::Level::Linearizable(v1::Linearizable {})),
+                forward: false,
+            }),
+            purpose: "undo of an import".to_owned(),
+            ..Default::default()
+        },
+    );
+    let mut open = Vec::new();
+    while let Some(page) = scan.next().await? {
+        shape.records += page.answer.persons.len();
+        for person in page.answer.persons {
+            let state = UndoState::of(&person);
+            let pin = if person.pin.is_empty() {
+                format!("R{}", person.person_id)
+            } else {
+                person.pin
+            };
+            let reason = match state {
+                UndoState::Valid | UndoState::Requested => {
+                    open.push((pin, state));
+                    continue;
+                }
+                UndoState::Voided if step != UndoStep::Withdraw => {
+                    shape.done += 1;
+                    continue;
+                }
+                UndoState::Voided => "the record is void",
+                UndoState::Merged => "the record was merged into another",
+            };
+            let reason = reason.to_owned();
+            shape.kept.push(Kept { pin, reason });
+        }
+    }
+    Ok(open)
+}
+
+fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
+    let text = |flag: &Option<String>| flag.clone().unwrap_or_default();
+    let record = v1::VoidRecord {
+        pin: pin.to_owned(),
+        reason: text(&import.reason),
+        import_id: id.to_string(),
+    };
+    let ((basis, document), kind) = import.step.command(record);
+    v1::Command {
+        office: text(&import.office),
+        legal_basis: basis.into(),
+        document: Some(v1::SourceDocument {
+            kind: document.into(),
+            number: text(&import.document),
+            issued: None,
+        }),
+        kind: Some(kind),
+    }
+}
+
+/// Submits a batch under new keys, and returns why each command was refused, if it was.
+pub(super) async fn submit(
+    session: &Session,
+    dry_run: bool,
+    commands: Vec<v1::Command>,
+) -> Result<Vec<Option<v1::ErrorDetail>>, Failure> {
+    let submissions: Vec<_> = commands
+        .into_iter()
+        .map(|command| Submission {
+            key: new_key(),
+            command,
+        })
+        .collect();
+    if submissions.is_empty() {
+        return Ok(Vec::new());
+    }
+    let stopped = |error| {
+        Failure::from(error)
+            .with_advice("Run the same command again: what is done is not repeated.")
+    };
+    let options = SubmitOptions {
+        dry_run,
+        first: session.node.clone(),
+        deadline: None,
+    };
+    let batch = session
+        .client
+        .submit_batch_with(submissions, &options)
+        .await
+        .map_err(stopped)?;
+    let refusal =
+        |answer: Result<v1::Outcome, CallError>| match answer.map(|outcome| outcome.result) {
+            Ok(Some(v1::outcome::Result::Rejected(it))) => Ok(Some(v1::ErrorDetail::rejected(it))),
+            Ok(_) => Ok(None),
+            Err(CallError::Refused { detail, .. }) => Ok(Some(*detail)),
+            Err(error) => Err(stopped(error)),
+        };
+    batch.answers.into_iter().map(refusal).collect()
+}
+
+fn text(import: &Import, shape: &Shape) -> String {
+    let Shape {
+        records,
+        done,
+        step,
+        ..
+    } = shape;
+    let mut text = format!(
+        "{records} records: {done} {step}, {} kept.",
+        shape.kept.len()
+    );
+    if import.step.is_request() && shape.already_requested > 0 {
+        text += &format!(
+            " For {} of them, an earlier request already awaits approval and is unchanged.",
+            shape.already_requested
+        );
+    }
+    if shape.dry_run {
+        text += " This was a dry run: nothing was written.";
+    }
+    if !shape.kept.is_empty() {
+        let mut kept = table(["kept", "why"]);
+        kept.add_rows(shape.kept.iter().map(|it| [&it.pin, &it.reason]));
+        text += &format!("\n{}", text_of(&kept));
+    }
+    if import.step.is_request() && *done > 0 {
+        text += "\nThe records stay valid until another officer, of the centre, repeats this with --approve.\n\
+                 To fix wrong values, use --update instead.";
+    }
+    if !import.step.withdraw && *done > 0 {
+        text += "\nFrom feature level 4, both officers thereby approve that each PIN may be registered again for\n\
+                 the same person: the same name, birth date and sex, and no other parents.";
+    }
+    text
+}

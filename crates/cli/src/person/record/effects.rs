@@ -1,0 +1,125 @@
+//! What a dry run would change, as people read it on a terminal.
+
+use banyan_domain::{FindingCode, PersonField};
+use banyan_wire::json::{cards, full_name};
+use banyan_wire::person::select;
+use banyan_wire::v1;
+
+use super::{Change, called, difference, revision};
+use crate::shell::output::{printable, table, text_of};
+use crate::units::names::Named;
+
+/// The changes to records, households and cards, and the conflicts of a merge.
+pub(crate) fn text(accepted: &v1::Accepted) -> String {
+    let Some(effects) = &accepted.effects else {
+        return String::new();
+    };
+    let mut text = conflicts(accepted, &effects.records);
+    for effect in &effects.records {
+        if let (Some(before), Some(after)) = (&effect.before, &effect.after) {
+            text += &record(before, after);
+        }
+    }
+    if effects.more {
+        text += "\n\nMore records would change than can be listed.";
+    }
+    text.extend(effects.households.iter().map(household));
+    for card in &effects.cards {
+        let [before, after] = [card.before(), card.after()].map(cards::state);
+        let outdated = if card.outdated { ", and outdated" } else { "" };
+        let change = match before == after {
+            true if card.passes_back => "would return to the reopened record".to_owned(),
+            true => format!("stays {after}"),
+            false => format!("is {before}, and would be {after}"),
+        };
+        text += &format!(
+            "\n\nCard file {} of PIN {} {change}{outdated}.",
+            card.card, card.pin
+        );
+    }
+    text
+}
+
+/// Two columns of values, or nothing if they do not differ.
+pub(crate) fn compared(title: &str, header: [&str; 2], changes: &[Change]) -> String {
+    if changes.is_empty() {
+        return String::new();
+    }
+    let mut table = table(["item", header[0], header[1]]);
+    table.add_rows(changes.iter().map(|it| [&it.item, &it.before, &it.after]));
+    format!("\n\n{}\n{}", printable(title), text_of(&table))
+}
+
+/// A record's PIN and name.
+pub(crate) fn title(person: &v1::PersonVersion) -> String {
+    let name = person.data.as_ref().and_then(|data| data.name.as_ref());
+    format!(
+        "{} {}",
+        called(person),
+        name.map(full_name).unwrap_or_default()
+    )
+}
+
+fn record(before: &v1::PersonVersion, after: &v1::PersonVersion) -> String {
+    let mut changes = difference(before, after, &Named::default());
+    let only_in = |these: &v1::PersonVersion, those: &v1::PersonVersion| {
+        let findings = these
+            .findings
+            .iter()
+            .filter(|it| !those.findings.contains(it));
+        Vec::from_iter(findings.map(|it| format!("{} in {}", it.code, it.field))).join("\n")
+    };
+    let findings = Change {
+        item: "finding".to_owned(),
+        before: only_in(before, after),
+        after: only_in(after, before),
+    };
+    changes.extend((findings.before != findings.after).then_some(findings));
+    let amends = after.revision.as_ref().and_then(|it| it.amends);
+    changes.extend(amends.map(|it| Change {
+        item: format!("version {}", it.version),
+        before: String::new(),
+        after: revision::result(it),
+    }));
+    compared(&title(before), ["now", "afterwards"], &changes)
+}
+
+/// The first two records of a report or a merge are the kept one and the other.
+fn conflicts(accepted: &v1::Accepted, records: &[v1::RecordEffect]) -> String {
+    let conflicts = accepted
+        .findings
+        .iter()
+        .filter(|it| it.code == FindingCode::MergeConflict.label());
+    let fields: Vec<_> = conflicts
+        .filter_map(|it| PersonField::parse(&it.field).ok())
+        .collect();
+    let only = |at: usize| {
+        let data = records
+            .get(at)
+            .and_then(|it| it.before.as_ref()?.data.clone());
+        let data = data.map(|data| select(data, |info| fields.contains(&info.field)));
+        v1::PersonVersion {
+            data,
+            ..Default::default()
+        }
+    };
+    let changes = difference(&only(0), &only(1), &Named::default());
+    compared(
+        "Conflicts: choose with --take FIELD or --keep FIELD.",
+        ["kept record", "other record"],
+        &changes,
+    )
+}
+
+fn household(effect: &v1::HouseholdEffect) -> String {
+    let (before, after) = (effect.members_before, effect.members_after);
+    let head = match (effect.head_missing, effect.head_changes) {
+        (true, _) => ", and no head",
+        (false, true) if after > 0 => ", and another head",
+        _ => "",
+    };
+    match effect.household_id {
+        0 => format!("\n\nA new household would have {after} members{head}."),
+        id => format!("\n\nHousehold {id} has {before} members, and would have {after}{head}."),
+    }
+}

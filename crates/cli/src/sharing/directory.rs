@@ -1,0 +1,338 @@
+//! What `banyan org` and `banyan purpose` share: listing, creating and changing entries.
+
+pub(crate) mod organisation;
+pub(crate) mod purpose;
+
+use banyan_client::SubmitOptions;
+use banyan_wire::json::directory::DirectoryPage;
+use banyan_wire::v1::{self, DirectoryEntry, DirectoryKind, command::Kind, consistency::Level};
+use clap::{Args, Subcommand};
+
+use crate::shell::exit::Exit;
+use crate::shell::failure::Failure;
+use crate::shell::freshness::Freshness;
+use crate::shell::global::Global;
+use crate::shell::input::Faults;
+use crate::shell::output::{card_table, text_of};
+use crate::shell::paper::RESOLUTION;
+use crate::shell::session::{Session, Usual};
+use crate::shell::write::{Filing, submit};
+use crate::shell::{as_of, moment};
+
+/// The verbs that every kind of entry has.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Common {
+    /// List all entries, or every version of one
+    List {
+        /// Show the history of this entry, newest first
+        id: Option<String>,
+        #[command(flatten)]
+        freshness: Freshness,
+    },
+    /// Refuse all calls that rely on an entry
+    Suspend(Target),
+    /// End a suspension
+    Resume(Target),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Target {
+    /// Name of the entry; for an officer, the principal
+    id: String,
+    #[command(flatten)]
+    filing: Filing,
+}
+
+impl Common {
+    async fn run(self, global: &Global, kind: DirectoryKind) -> Result<Exit, Failure> {
+        match self {
+            Self::Suspend(target) => target.change(global, kind, &|it| it.suspended = true).await,
+            Self::Resume(target) => {
+                target
+                    .change(global, kind, &|it| it.suspended = false)
+                    .await
+            }
+            Self::List { id, freshness } => {
+                let session = Session::open(global, Usual::Nobody)?;
+                let all = fetch(&session, kind, id, freshness.consistency(false)?).await?;
+                global
+                    .output()
+                    .answer(&DirectoryPage::of(all.clone()), || listing(&all));
+                Ok(Exit::Done)
+            }
+        }
+    }
+}
+
+type Edit<'a> = &'a (dyn Fn(&mut DirectoryEntry) + Sync);
+
+impl Target {
+    async fn create(&self, global: &Global, edit: Edit<'_>) -> Result<Exit, Failure> {
+        let command = self.command(&v1::DirectoryVersion::default(), edit)?;
+        submit(global, &self.filing.write, command).await
+    }
+
+    /// Edits the current version. The registry rejects the result if that has changed meanwhile.
+    async fn change(
+        &self,
+        global: &Global,
+        kind: DirectoryKind,
+        edit: Edit<'_>,
+    ) -> Result<Exit, Failure> {
+        let session = Session::open(global, Usual::Nobody)?;
+        let history = fetch(&session, kind, Some(self.id.clone()), latest())
+            .await?
+            .entries;
+        let command = self.command(&history[0], edit)?;
+        if let Some(key) = self.filing.write.key {
+            // An earlier attempt that succeeded was based on an earlier version.
+            let options = SubmitOptions {
+                dry_run: true,
+                ..SubmitOptions::default()
+            };
+            for base in &history[1..] {
+                let earlier = self.command(base, edit)?;
+                let tried = session
+                    .client
+                    .submit_with(key, earlier.clone(), &options)
+                    .await?;
+                if tried.outcome.replayed {
+                    return submit(global, &self.filing.write, earlier).await;
+                }
+            }
+        }
+        // The registry takes an unchanged account as an approval.
+        if history.iter().any(|it| !it.sponsor.is_empty())
+            && history[0].pending.is_none()
+            && command.kind == self.command(&history[0], &|_| ())?.kind
+        {
+            return Err(Failure::new(
+                Exit::Rejected,
+                "this would not change the account, so nothing was sent",
+            ));
+        }
+        submit(global, &self.filing.write, command).await
+    }
+
+    /// Submits the pending change as this officer, or the entry as it is.
+    async fn approve(&self, global: &Global, version: u32) -> Result<Exit, Failure> {
+        let session = Session::open(global, Usual::Nobody)?;
+        let history = fetch(
+            &session,
+            DirectoryKind::Officer,
+            Some(self.id.clone()),
+            latest(),
+        )
+        .await?;
+        let base = history.entries.iter().find(|it| it.version == version);
+        // An account needs approval again when its creator has widened a purpose.
+        let creator = history.entries.last().map_or("", |it| it.sponsor.as_str());
+        let base = base.filter(|it| it.pending.is_some() || !creator.is_empty());
+        let base = base.ok_or_else(|| {
+            Failure::new(
+                Exit::NotFound,
+                "nothing waits for approval in this version of the entry",
+            )
+        })?;
+        if base.pending.is_none() && base.entry.as_ref().is_some_and(|it| it.suspended) {
+            return Err(Failure::new(
+                Exit::Rejected,
+                "a suspended account cannot be approved; resume it first",
+            ));
+        }
+        let author = match &base.provenance {
+            Some(it) if base.pending.is_some() => it.principal.as_str(),
+            _ => creator,
+        };
+        let caller = session
+            .client
+            .who_am_i(session.node.as_deref(), v1::WhoAmIRequest {})
+            .await?;
+        if author == caller.answer.principal {
+            return Err(Failure::new(
+                Exit::Rejected,
+                "another centre officer must approve your own change",
+            ));
+        }
+        let command = self.command(base, &|it| {
+            it.officer = base.pending.clone().or(it.officer.take())
+        })?;
+        submit(global, &self.filing.write, command).await
+    }
+
+    fn command(&self, base: &v1::DirectoryVersion, edit: Edit<'_>) -> Result<v1::Command, Failure> {
+        let mut entry = base.entry.clone().unwrap_or_default();
+        entry.id.clone_from(&self.id);
+        edit(&mut entry);
+        let kind = Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
+            entry: Some(entry),
+            expected_version: base.version,
+        }));
+        let mut faults = Faults::default();
+        let command = self.filing.paper.carries(RESOLUTION, kind, &mut faults);
+        faults.check().map(|()| command)
+    }
+}
+
+fn latest() -> v1::Consistency {
+    v1::Consistency {
+        level: Some(Level::Linearizable(v1::Linearizable {})),
+        forward: true,
+    }
+}
+
+/// Replaces a field if its option was given.
+fn set<T: Clone>(field: &mut T, option: Option<&T>) {
+    if let Some(value) = option {
+        field.clone_from(value);
+    }
+}
+
+/// All pages. With an `id`, there is at least one entry.
+async fn fetch(
+    session: &Session,
+    kind: DirectoryKind,
+    id: Option<String>,
+    consistency: v1::Consistency,
+) -> Result<v1::ListDirectoryResponse, Failure> {
+    if let Some(Err(fault)) = id.as_deref().map(banyan_wire::directory::entry_id) {
+        return Err(Failure::usage(format!("ID {fault}")));
+    }
+    let mut request = v1::ListDirectoryRequest {
+        kind: kind.into(),
+        id: id.unwrap_or_default(),
+        consistency: Some(consistency),
+        ..Default::default()
+    };
+    let mut all = v1::ListDirectoryResponse::default();
+    loop {
+        let page = session
+            .client
+            .list_directory(session.node.as_deref(), request.clone())
+            .await?
+            .answer;
+        all.entries.extend(page.entries);
+        (all.as_of, request.cursor) = (all.as_of.or(page.as_of), page.cursor);
+        if request.cursor.is_empty() {
+            break;
+        }
+    }
+    if all.entries.is_empty() && !request.id.is_empty() {
+        return Err(Failure::new(
+            Exit::NotFound,
+            "there is no entry with this name",
+        ));
+    }
+    Ok(all)
+}
+
+fn listing(all: &v1::ListDirectoryResponse) -> String {
+    let mut rows = card_table();
+    rows.set_header(["id", "version", "details", "changed"]);
+    for version in all.entries.iter().cloned() {
+        let mut approval = String::new();
+        if let Some(it) = &version.pending {
+            approval = format!(
+                "\nPENDING: {} {} with subject {}",
+                it.role, it.area, it.subject
+            )
+            .replace("  ", " ");
+        }
+        if !version.sponsor.is_empty() {
+            approval += &format!(
+                "\nnot approved: counts as {0} in two-officer steps, and cannot use what {0} has granted",
+                version.sponsor
+            );
+        }
+        let (entry, source) = (
+            version.entry.unwrap_or_default(),
+            version.provenance.unwrap_or_default(),
+        );
+        let changed = format!("{}\n{}", moment::local(source.time_ms), source.principal);
+        rows.add_row([
+            &entry.id,
+            &version.version.to_string(),
+            &(describe(&entry) + &approval),
+            &changed,
+        ]);
+    }
+    format!(
+        "{}\n{}",
+        text_of(&rows),
+        as_of::sentence(all.as_of.as_ref())
+    )
+}
+
+pub(crate) fn describe(entry: &DirectoryEntry) -> String {
+    let mut lines = Vec::from_iter(entry.suspended.then(|| "SUSPENDED".to_owned()));
+    let mut line = |label: &str, value: &str| {
+        lines.extend((!value.is_empty()).then(|| format!("{label}{value}")));
+    };
+    if let Some(it) = &entry.organisation {
+        line("", &it.title);
+        line("purposes: ", &it.purposes.join(", "));
+    }
+    if let Some(it) = &entry.officer {
+        line("", &format!("{} of {}", it.role, it.organisation));
+        line("area: ", &it.area);
+        line("subject: ", &it.subject);
+    }
+    if let Some(it) = &entry.terms {
+        line("office: ", &it.office);
+    }
+    if let Some(it) = &entry.purpose {
+        line("", &format!("{} ({})", it.title, it.legal_basis));
+        line("releases: ", &it.released.join(", "));
+        line("verifies: ", &it.verified.join(", "));
+        if it.biometric_verify {
+            line("allows: ", "fingerprint verification");
+        }
+        if it.biometric_identify {
+            line("allows: ", "fingerprint identification");
+        }
+        let terms = entry.terms.clone().unwrap_or_default();
+        for (is_set, label, text) in [
+            (terms.card_status, "allows: ", "card status"),
+            (
+                terms.max_staleness_seconds > 0,
+                "data at most: ",
+                &format!("{} s old", terms.max_staleness_seconds),
+            ),
+            (terms.by_cmnd, "allows: ", "look-up by CMND"),
+            (terms.fold_names, "allows: ", "names without diacritics"),
+            (terms.customers_only, "events of: ", "listed customers only"),
+            (
+                terms.listing_days > 0,
+                "listings expire after: ",
+                &format!("{} days", terms.listing_days),
+            ),
+        ] {
+            line(label, if is_set { text } else { "" });
+        }
+        if it.identity_required {
+            line("requires: ", "PIN, name and birth date");
+        }
+        line(
+            "per day: ",
+            &format!("{} queries, {} failed", it.daily_limit, it.miss_limit),
+        );
+        if let Some(feed) = &it.feed {
+            line(
+                "events: ",
+                &format!(
+                    "{} (area {}, {} a day)",
+                    feed.kinds.join(", "),
+                    feed.area,
+                    feed.daily_limit
+                ),
+            );
+        }
+        if it.disclosure_delay_days > 0 {
+            line(
+                "days hidden from the citizen: ",
+                &it.disclosure_delay_days.to_string(),
+            );
+        }
+    }
+    lines.join("\n")
+}

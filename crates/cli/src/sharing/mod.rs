@@ -1,0 +1,7 @@
+//! What other bodies may know: the directory, queries and the change feed.
+
+pub(crate) mod customer;
+pub(crate) mod directory;
+pub(crate) mod events;
+pub(crate) mod query;
+pub(crate) mod subscription;
