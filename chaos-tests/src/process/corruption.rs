@@ -12,8 +12,7 @@ use banyan_drill::checks::checker::{self, Promise, Promises};
 use banyan_drill::cluster::ClusterError;
 use banyan_drill::cluster::access;
 use banyan_drill::load::history::Pin;
-use banyan_storage::Setting;
-use banyan_storage::internal::is_repair_deferred;
+use banyan_storage::{Setting, is_repair_deferred};
 use banyan_wire::v1;
 use rand_chacha::ChaCha8Rng;
 

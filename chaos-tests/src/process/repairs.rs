@@ -10,8 +10,7 @@ use anyhow::{Result, bail};
 use banyan_client::{Client, v1::RunJobRequest};
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_drill::cluster::{access, wait_for};
-use banyan_storage::internal::{is_repair_deferred, may_repair, repair_times};
-use banyan_storage::needs_repair;
+use banyan_storage::{is_repair_deferred, may_repair, needs_repair, repair_times};
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 

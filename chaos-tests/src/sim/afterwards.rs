@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use banyan_domain::cards::{CardStep, CardView as _};
-use banyan_domain::internal::document_key;
+use banyan_domain::indexes::document_key;
 use banyan_domain::{
     Accepted, CalendarDate, Command, Envelope, IdempotencyKey, Link, NodeId, PersonVersion,
     Position, Residence, RevertStep, TemporaryStay, View as _, ViewFault, VoidStep,

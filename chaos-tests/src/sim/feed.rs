@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use banyan_domain::View as _;
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_wire::internal_v1::{
     CustomerChange, FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession,
     TopicMessage, feed_update::Change,

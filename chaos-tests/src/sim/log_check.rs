@@ -3,7 +3,7 @@
 
 use std::{future::ready, sync::Arc, time::Duration};
 
-use banyan_consensus::{Member, internal::Witnesses};
+use banyan_consensus::{Member, Witnesses};
 use banyan_wire::internal_v1::{HashEntryReply, HashEntryRequest};
 use openraft_rt::AsyncRuntime as _;
 

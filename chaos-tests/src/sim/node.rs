@@ -9,8 +9,7 @@ use std::{
 
 use banyan_consensus::{
     Admission, ClockVerdict, Consensus, LogAdapter, LogPolicy, Member, OFFSET_MAX, Parts,
-    Preference, ProposeError, ReadLevel, Role, Snapshots, StateMachine, Status, Timing,
-    internal::Rollbacks,
+    Preference, ProposeError, ReadLevel, Role, Rollbacks, Snapshots, StateMachine, Status, Timing,
 };
 use banyan_domain::{Envelope, NodeId, Outcome, PersonId, Pin, Position, VersionNumber, ViewFault};
 use banyan_storage::GroupBounds;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use banyan_chaos_tests::scenarios::forecast::{Forecast, TIMING};
 use banyan_consensus::Status;
-use banyan_service::internal::{Row, Standing, Table};
+use banyan_service::cluster::health::{Row, Standing, Table};
 use banyan_topology::SurvivalGoal;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence};
 

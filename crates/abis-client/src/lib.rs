@@ -18,9 +18,4 @@ pub use error::{Error, SetupError};
 pub use evidence::{Candidate, Comparison, Evidence};
 pub use options::{Options, parse_url};
 pub use sample::{Ids, Kind, Sample, check_id};
-
-/// Items for Banyan's own crates, outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::transport::CALLS_MAX;
-}
+pub use transport::CALLS_MAX;

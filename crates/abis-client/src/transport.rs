@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use reqwest::{Method, StatusCode, Url};
 use ring::rand::{SecureRandom as _, SystemRandom};
 use serde::de::DeserializeOwned;

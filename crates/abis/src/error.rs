@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use axum::http::StatusCode;
-use banyan_card::internal::DecoderUnavailable;
+use banyan_card::image::DecoderUnavailable;
 
 /// Why the service cannot start.
 #[derive(Debug, thiserror::Error)]

@@ -43,7 +43,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    banyan_card::internal::isolate_images();
+    banyan_card::image::isolate_images();
     let result = run(Arguments::parse());
     if let Err(error) = &result {
         output::print(format_args!("banyan-abis: {error:#}"));

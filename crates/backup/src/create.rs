@@ -129,8 +129,7 @@ impl Upload<'_> {
         let objects = chunks(file).into_iter().chain([(0, parity_name(file))]);
         let is_sound = |(offset, name): &(u64, String)| {
             let size = (file.size - offset).min(CHUNK_BYTES as u64);
-            self.is_reusable(name)
-                && self.present[name] == banyan_objects::internal::stored_size(size)
+            self.is_reusable(name) && self.present[name] == banyan_objects::stored_size(size)
         };
         objects.filter(|it| !is_sound(it)).map(|it| it.1).collect()
     }

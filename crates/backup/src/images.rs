@@ -1,7 +1,6 @@
 //! The images and scans that a state refers to, and their upload to a repository.
 
-use banyan_domain::cards::{Capture, CardId, CardKey, CardView as _};
-use banyan_domain::internal::kept_captures;
+use banyan_domain::cards::{Capture, CardId, CardKey, CardView as _, kept_captures};
 use banyan_domain::registers::attachments::Hour;
 use banyan_objects::{Error, Objects};
 use banyan_storage::{ReadView, Series};

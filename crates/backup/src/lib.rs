@@ -46,18 +46,13 @@ mod succession;
 mod verify;
 
 pub use access::with_records;
+pub use agent::target::Opened;
 pub use agent::{Agent, BackupStatus, Replica};
+pub use refill::is_in_production;
 pub use repository::Repository;
 pub use restore::{Destination, Surroundings};
+pub use rotation::Rotation;
 pub use settings::{Schedule, Settings};
-
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::agent::target::Opened;
-    pub use crate::refill::is_in_production;
-    pub use crate::rotation::Rotation;
-    pub use crate::succession::disks::DiskSource;
-    pub use crate::succession::recover::{Recovery, RecoveryFailure};
-    pub use crate::succession::take_over::LOSS_REPORT;
-}
+pub use succession::disks::DiskSource;
+pub use succession::recover::{Recovery, RecoveryFailure};
+pub use succession::take_over::LOSS_REPORT;

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::Timestamp;
-use banyan_domain::cards::CardView as _;
-use banyan_domain::internal::image_cutoff;
+use banyan_domain::cards::{CardView as _, image_cutoff};
 use serde::{Deserialize, Serialize};
 
 use crate::create::Upload;

@@ -6,8 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_io::blocking::Resource;
-use banyan_objects::internal::UNKNOWN_KEY;
-use banyan_objects::{Error, Keys, Location, Store};
+use banyan_objects::{Error, Keys, Location, Store, UNKNOWN_KEY};
 use banyan_wire::v1::BackupTarget;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -11,10 +11,10 @@ use banyan_consensus::network::Probed;
 use banyan_consensus::{Clock as _, Member, SystemClock};
 use banyan_domain::NodeId;
 use banyan_objects::Objects;
-use banyan_storage::internal::mark_resumable;
 use banyan_storage::outbox::is_open;
 use banyan_storage::{
-    FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores, timeline_of,
+    FirstStart, Identity, OpenError, Setting, Staging, StoreOptions, Stores, mark_resumable,
+    timeline_of,
 };
 use banyan_wire::backup::{RestoreOptions, Restored, Until};
 use banyan_wire::errors::Code;
@@ -59,7 +59,6 @@ pub struct Surroundings {
     /// Whether the restored nodes are configured to read this repository.
     pub reads_repository: bool,
     /// The directories of [`RestoreOptions::disks`], with their keys.
-    #[doc(hidden)]
     pub disks: Vec<DiskSource>,
 }
 

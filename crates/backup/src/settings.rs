@@ -89,7 +89,7 @@ pub(crate) fn locate(target: &BackupTarget) -> Result<(Location, &str)> {
     }
     banyan_objects::parse_endpoint(&target.endpoint).map_err(BackupError::Invalid)?;
     let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
-    banyan_objects::internal::parse_prefix(prefix).map_err(BackupError::Invalid)?;
+    banyan_objects::parse_prefix(prefix).map_err(BackupError::Invalid)?;
     let region = Some(target.region.as_str()).filter(|region| !region.is_empty());
     let location = Location::S3 {
         endpoint: target.endpoint.clone(),

@@ -15,10 +15,16 @@ mod resample;
 mod resolution;
 pub mod synthetic;
 
+pub use decoder::{
+    DECODERS_MAX, DecoderUnavailable, Verdict, check_decoder, check_paper, isolate_images,
+};
+pub use operations::{
+    CROP_CENTRE, check, crop_portrait, displayable, fingerprint, portrait_rgb, prepare_portrait,
+};
+
 use banyan_fingerprint::{Grey, PPI, capture, wsq};
 use serde::{Deserialize, Serialize};
 
-use self::decoder::Verdict;
 pub(crate) use self::portrait::Portrait;
 
 /// The size limit of a fingerprint file, and of any stored image.

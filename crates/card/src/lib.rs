@@ -30,23 +30,11 @@ mod verify;
 
 pub use crypto::Unsupported;
 pub use data::{CardData, Images, PartialDate, SERIAL_MAX, Sex, TEXT_CHARS_MAX};
+pub use garbling::{has_garbled_letters, is_garbled_qr, may_have_lost_letters};
 pub use package::{Package, WriteError};
 pub use printer::PrinterKey;
 pub use produce::{ProduceError, ProduceOptions, check_printable, produce};
-pub use signer::{Signer, SignerError};
+pub use signer::{Signer, SignerError, identify_signer};
 pub use token::Pkcs11;
 pub use trust::{Trust, TrustError};
 pub use verify::{Verified, VerifyError, verify};
-
-/// For Banyan's own crates. Not covered by the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::garbling::{has_garbled_letters, is_garbled_qr, may_have_lost_letters};
-    pub use crate::image::decoder::{
-        DECODERS_MAX, DecoderUnavailable, Verdict, check_decoder, check_paper, isolate_images,
-    };
-    pub use crate::image::operations::{
-        CROP_CENTRE, check, crop_portrait, displayable, fingerprint, portrait_rgb, prepare_portrait,
-    };
-    pub use crate::signer::identify_signer;
-}

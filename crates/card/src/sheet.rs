@@ -90,7 +90,6 @@ impl Sheet {
     }
 
     /// As [`Self::to_pdf`], with every page marked as a specimen.
-    #[doc(hidden)]
     pub fn to_specimen_pdf(&self) -> Result<Vec<u8>, ProduceError> {
         self.draw(true)
     }

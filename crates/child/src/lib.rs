@@ -8,11 +8,7 @@ mod message;
 mod pool;
 mod serve;
 
-/// For Banyan's own crates. Not covered by the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::child::{CallError, Child, Job};
-    pub use crate::message::Message;
-    pub use crate::pool::Pool;
-    pub use crate::serve::{Limits, serve_if_child};
-}
+pub use child::{CallError, Child, Job};
+pub use message::Message;
+pub use pool::Pool;
+pub use serve::{Limits, serve_if_child};

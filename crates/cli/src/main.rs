@@ -206,7 +206,7 @@ enum Noun {
 
 fn main() -> ExitCode {
     banyan_import::table::isolate_workbooks();
-    banyan_card::internal::isolate_images();
+    banyan_card::image::isolate_images();
     // Forms, rejected rows, keys and the data of a demonstration's nodes: no one else reads them.
     umask(Mode::S_IRWXG | Mode::S_IRWXO);
     // A core file would hold them too. Lowering a limit is always permitted.

@@ -44,7 +44,6 @@ impl Client {
     }
 
     /// The stalest state against which a batch of this client or its clones had a dry run.
-    #[doc(hidden)]
     #[must_use]
     pub fn stalest_dry_run(&self) -> Option<v1::AsOf> {
         self.stalest

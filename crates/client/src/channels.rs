@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_io::internal::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
+use banyan_io::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Error, Identity};

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
-use banyan_wire::v1;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
+use banyan_wire::{transfers, v1};
 use futures::future::BoxFuture;
 use prost::bytes::Bytes;
 use tonic::codegen::http::uri::PathAndQuery;

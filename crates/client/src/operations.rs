@@ -1,8 +1,7 @@
 //! The client's methods, generated from the [operation table](banyan_wire::operations!).
 
-use banyan_wire::internal::transfers;
 use banyan_wire::operations::Rpc;
-use banyan_wire::v1;
+use banyan_wire::{transfers, v1};
 use futures::future::{BoxFuture, FutureExt as _};
 use prost::bytes::Bytes;
 

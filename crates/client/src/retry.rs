@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banyan_wire::internal::transfers;
+use banyan_wire::transfers;
 use rand::Rng as _;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;

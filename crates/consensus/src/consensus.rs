@@ -432,7 +432,6 @@ where
     }
 
     /// The current term. Unlike [`Consensus::status`], this does not copy the membership.
-    #[doc(hidden)]
     #[must_use]
     pub fn term(&self) -> u64 {
         self.inner.raft.metrics().borrow_watched().current_term

@@ -38,11 +38,13 @@ mod writes;
 
 pub use clock::{Clock, SystemClock};
 pub use cluster::disk_space::DiskSpace;
-pub use cluster::log_check::Witness;
+pub use cluster::facts::stored_facts;
+pub use cluster::log_check::{Witness, Witnesses};
 pub use cluster::member::Member;
 pub use cluster::membership::{MemberChange, MemberChangeError};
 pub use cluster::pings::PingWire;
 pub use cluster::replicas::{Comparison, ReplicaDigest};
+pub use cluster::rollback::{Rollbacks, lacks_committed_entry};
 pub use cluster::status::{MemberStatus, Role, Status};
 pub use cluster::time::ClusterClock;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};
@@ -57,6 +59,7 @@ pub use parts::{Parts, StartOptions};
 pub use reads::barrier::{Barrier, BarrierError, BarrierWire, Confirmed, FreshAsOf, Urgency};
 pub use reads::memory::{Memory, Origin};
 pub use reads::snapshot::{ReadLevel, ReadRefusal, ReadSnapshot, Snapshots, TooStale};
+pub use refill::{committed, fetch_replacement, install_replacement};
 pub use settings::{LogPolicy, Timing};
 pub use state::donors::{
     Cause, Donated, DonorWire, Donors, NotSent, Sender, SnapshotRequest, check_covers, covering,
@@ -65,21 +68,11 @@ pub use state::{
     Incarnation, Retired, SnapshotBuilder, SnapshotHandle, StateDisk, StateMachine, Voters,
     members_of, of_checkpoint, voter_sets_of,
 };
+pub use succession::{append_recovery, copy_state, first_entry, install_recovery};
 pub use types::{Payload, Response, TypeConfig};
 pub use writes::error::ProposeError;
 pub use writes::proposer::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 pub use writes::retry_hint::RetryHint;
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::cluster::facts::stored_facts;
-    pub use crate::cluster::log_check::Witnesses;
-    pub use crate::cluster::rollback::{Rollbacks, lacks_committed_entry};
-    pub use crate::network::link_probes::LinkFault;
-    pub use crate::refill::{committed, fetch_replacement, install_replacement};
-    pub use crate::succession::{append_recovery, copy_state, first_entry, install_recovery};
-}
 
 // Tests outside of this crate name the runtime that production uses.
 pub use openraft_rt_tokio::TokioRuntime;

@@ -9,8 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_domain::{NodeId, Position};
-use banyan_storage::internal::replacement;
-use banyan_storage::{CheckpointManifest, InstallError, LogStore, Stores, VerifiedCheckpoint};
+use banyan_storage::{
+    CheckpointManifest, InstallError, LogStore, Stores, VerifiedCheckpoint, replacement,
+};
 use banyan_wire::internal_v1::{
     self as wire, replicas_client::ReplicasClient, snapshot_frame::Kind,
 };

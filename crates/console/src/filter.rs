@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::CalendarDate;
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_import::values;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ErrorDetail;

@@ -14,7 +14,8 @@ use banyan_domain::law::policy::Denial;
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
 };
-use banyan_service::internal::{AsRelatives, CONSOLE_PURPOSE};
+use banyan_service::access::AsRelatives;
+use banyan_service::pipeline::CONSOLE_PURPOSE;
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::pipeline::operation::{Effect, Operation};
 use banyan_service::{Authenticated, Service};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_domain::values::limits::GET_PERSONS_MAX;
 use banyan_domain::{FieldInfo, Section};
-use banyan_service::internal::AsRelatives;
+use banyan_service::access::AsRelatives;
 use banyan_wire::person::{Entry, Slot, slot};
 use banyan_wire::text::CodeList;
 use banyan_wire::v1;

@@ -1,6 +1,6 @@
 //! Names places on a page, each by the date on which it was recorded.
 
-use banyan_domain::internal::{NamedPlace, PlaceOf};
+use banyan_domain::units::{NamedPlace, PlaceOf};
 use banyan_domain::{AreaCode, CalendarDate};
 use banyan_wire::person::{date_from_wire, place_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};

@@ -1,7 +1,7 @@
 //! Formatting of values, and small shared components.
 
 use axum::response::{IntoResponse as _, Redirect, Response};
-use banyan_domain::internal::NamedPlace;
+use banyan_domain::units::NamedPlace;
 use banyan_domain::{CalendarDate, Timestamp, UnitsOn};
 use banyan_wire::person::{date_to_wire, place_from_wire};
 use banyan_wire::v1;

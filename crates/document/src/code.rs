@@ -93,7 +93,6 @@ pub struct Verified {
 
 impl Verified {
     /// The document with the facts that the code carries. [`KeySet::is_specimen`] gives the mark.
-    #[doc(hidden)]
     pub fn document(&self, specimen: bool) -> IssuedDocument {
         IssuedDocument {
             specimen,

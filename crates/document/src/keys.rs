@@ -121,7 +121,6 @@ impl KeySet {
     }
 
     /// Marks every key as one that signs specimens.
-    #[doc(hidden)]
     pub fn mark_as_specimen(&mut self) {
         for key in self.keys.iter_mut().chain(&mut self.revoked) {
             key.specimen = true;
@@ -129,14 +128,12 @@ impl KeySet {
     }
 
     /// Whether the set has keys, and all of them sign specimens.
-    #[doc(hidden)]
     pub fn is_specimen(&self) -> bool {
         let mut all = self.keys.iter().chain(&self.revoked).peekable();
         all.peek().is_some() && all.all(|key| key.specimen)
     }
 
     /// Whether this key signs specimens.
-    #[doc(hidden)]
     pub fn signs_specimens(&self, key: &SigningKey) -> bool {
         self.find(&key.id()).is_some_and(|it| it.0.specimen)
     }

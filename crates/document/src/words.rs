@@ -91,7 +91,6 @@ impl Language {
 }
 
 /// The facts as they are printed: a member's date of birth and PIN follow the name on its line.
-#[doc(hidden)]
 pub fn lines(facts: &[DocumentFact]) -> Vec<(&str, String)> {
     let mut lines = Vec::<(&str, String)>::new();
     for DocumentFact { name, value } in facts {

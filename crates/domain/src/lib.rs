@@ -10,19 +10,19 @@
 #![deny(missing_docs)]
 
 pub mod cards;
-mod civil;
+pub mod civil;
 pub mod engine;
 pub mod indexes;
 pub mod law;
-mod legacy;
-mod mistakes;
+pub mod legacy;
+pub mod mistakes;
 pub mod outbox;
-mod person;
+pub mod person;
 pub mod registers;
 pub mod residence;
 pub mod sharing;
 pub mod statistics;
-mod units;
+pub mod units;
 pub mod values;
 
 pub use civil::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
@@ -97,56 +97,3 @@ pub use values::places::{
 };
 pub use values::spelling::fold;
 pub use values::text::{AsciiCode, Text};
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::cards::retention::{
-        EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
-        kept_captures,
-    };
-    pub use crate::cards::signer::{
-        SignerId, card_queue_keys, has_revoked_signer, revoked_signers,
-    };
-    pub use crate::civil::entered::{
-        Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
-    };
-    pub use crate::engine::gates::Feature;
-    pub use crate::engine::rules::{fingerprint_duplicate, has_drifted, migrate_to};
-    pub use crate::engine::state::tables::Tables;
-    pub use crate::indexes::book::{book_year, document_key};
-    pub use crate::indexes::name_forms::NameForm;
-    pub use crate::indexes::rows::row_terms;
-    pub use crate::indexes::search::search_entries;
-    pub use crate::legacy::migration::{PRINCIPAL as UPGRADE_PRINCIPAL, Repair};
-    pub use crate::mistakes::revision::{
-        Amendment, EventEffect, Revision, Standing, is_move_taken_back,
-    };
-    pub use crate::mistakes::state::void_request::{has_request_outside_undo, requesting_version};
-    pub use crate::person::readers::lists::{
-        Classifier, GENERATED_HOUSEHOLD, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey,
-        RowTerms, RowVerdict, correction_key,
-    };
-    pub use crate::person::state::past::Past;
-    pub use crate::person::state::reading::{
-        Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
-    };
-    pub use crate::person::timeline::all_data;
-    pub use crate::registers::parent_access::{
-        ParentBar, ParentBarCommand, has_parental_access, kept_record, parent_bars,
-    };
-    pub use crate::registers::rules::open_work::{
-        WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
-        task_entry,
-    };
-    pub use crate::registers::rules::{Carried, Restriction, restrictions, verify_registers};
-    pub use crate::sharing::drafts::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
-    pub use crate::sharing::readers::feed::{Coverage, EventLog, Notice, Step, Subscriber};
-    pub use crate::statistics::state::census::Census;
-    pub use crate::units::editions::{area_differs, edition_of, list_of_edition};
-    pub use crate::units::withdrawal::replay_reform;
-    pub use crate::units::{Area, NamedPlace, PlaceOf, may_be_unsettled_in, may_settle};
-    pub use crate::values::address::addresses_agree;
-    pub use crate::values::faults::{Argument, Fault, FaultReason, ReasonRow};
-    pub use crate::values::reasons;
-}

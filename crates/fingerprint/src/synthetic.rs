@@ -28,7 +28,6 @@ pub fn print(subject: u64, finger: u8, impression: u32) -> Grey {
 }
 
 /// Like [`print()`], at the size of an adult's finger on a live scanner.
-#[doc(hidden)]
 pub fn live_size(subject: u64, finger: u8, impression: u32) -> Grey {
     match slap_fingers(finger) {
         [] => draw::<480, 576>(subject, finger, impression.into()),

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use banyan_domain::internal::Notice;
+use banyan_domain::sharing::Notice;
 use banyan_domain::{Actor, AreaCode, NodeId, Principal, Role};
 use banyan_service::Authenticated;
 use banyan_wire::bounded::ELEMENTS_MAX;

@@ -5,12 +5,11 @@
 
 use std::fmt::{self, Write as _};
 
-use banyan_domain::internal::{Fault, FaultReason};
-use banyan_domain::values::reasons;
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
 use banyan_wire::errors::Code;
-use banyan_wire::internal::relation::other_words;
+use banyan_wire::relation::other_words;
 use banyan_wire::text;
 use banyan_wire::v1::{
     ChangeCustomersRequest, ErrorDetail, PutAttachmentRequest, PutCardImagesRequest,

@@ -10,10 +10,4 @@ pub mod table;
 mod undo;
 pub mod values;
 
-/// For this project's own crates. Not part of the stable API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::forms::list::List;
-    pub use crate::forms::rivals::Rivals;
-    pub use crate::undo::{UndoState, UndoStep};
-}
+pub use undo::{UndoState, UndoStep};

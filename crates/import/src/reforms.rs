@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 
 use banyan_domain::AreaCode;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::v1;
 
 use crate::forms::{HeaderFault, OpenFault, RowFault};

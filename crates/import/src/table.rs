@@ -19,7 +19,7 @@ use std::cmp::Reverse;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use crate::forms::{LINE_BYTES_MAX, OpenFault};
 use crate::reasons;

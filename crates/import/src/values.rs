@@ -1,6 +1,6 @@
 //! Parsers for the cells of files: those of [`banyan_wire::text`], and what only files need.
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use crate::reasons;
 

@@ -6,6 +6,7 @@ pub mod blocking;
 #[cfg(feature = "blocking")]
 pub mod dns;
 pub mod durable;
+pub mod expansion;
 #[cfg(feature = "https")]
 pub mod https;
 #[cfg(feature = "blocking")]
@@ -14,13 +15,7 @@ pub mod output;
 pub mod pem;
 #[cfg(feature = "pkcs11")]
 pub mod pkcs11;
+#[cfg(feature = "progress")]
+pub mod progress;
 #[cfg(feature = "revocation")]
 pub mod revocation;
-
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub mod expansion;
-    #[cfg(feature = "progress")]
-    pub mod progress;
-}

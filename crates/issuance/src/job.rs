@@ -1,6 +1,6 @@
 //! Everything needed to produce one card, fetched before its lease is taken.
 
-use banyan_card::internal::Verdict;
+use banyan_card::image::Verdict;
 use banyan_card::{
     CardData, Images, Package, PartialDate, ProduceError, ProduceOptions, Sex, Signer,
 };

@@ -8,7 +8,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use banyan_card::internal::check_decoder;
+use banyan_card::image::check_decoder;
 use banyan_card::{Package, ProduceError, ProduceOptions, Signer, TrustError};
 use banyan_client::{CallError, Client, Submission, new_key};
 use banyan_wire::errors::Code;

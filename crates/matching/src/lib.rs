@@ -28,12 +28,3 @@ pub use scorer::{Evidence, Score};
 pub use search::{Duplicates, Pair, find_duplicates};
 pub use table::Table;
 pub use term::Term;
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    use crate::person::{BIRTH_WARD, HOME_WARD, NATIVE_WARD};
-
-    /// The indexes of the wards of the birth registration, the native place and the home.
-    pub const WARDS: [usize; 3] = [BIRTH_WARD, NATIVE_WARD, HOME_WARD];
-}

@@ -25,6 +25,9 @@ const SPOUSE: usize = 6;
 pub(crate) const BIRTH_WARD: usize = 7;
 pub(crate) const NATIVE_WARD: usize = 8;
 pub(crate) const HOME_WARD: usize = 9;
+
+/// The indexes of the wards of the birth registration, the native place and the home.
+pub const WARDS: [usize; 3] = [BIRTH_WARD, NATIVE_WARD, HOME_WARD];
 const ADDRESS: usize = 10;
 const HOUSEHOLD_NUMBER: usize = 11;
 /// The index of the field of [`LINKED_MODEL`] that takes the key of each linked parent.

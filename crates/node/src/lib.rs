@@ -18,10 +18,3 @@ mod webhooks;
 
 /// Version of this program, as it shows in metrics, in the cluster's status and in `banyand --version`.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::node::examining::verify;
-    pub use crate::node::recovering::RecoveryOptions;
-}

@@ -111,7 +111,7 @@ enum ConfigCommand {
 
 fn main() -> ExitCode {
     banyan_console::isolate_workbooks();
-    banyan_service::internal::isolate_images();
+    banyan_service::isolate_images();
     if let Err(error) = banyan_node::hardening::forbid_core_dumps() {
         return program::exit_code("banyand", Err(error.into()));
     }

@@ -4,7 +4,7 @@
 //! it cannot open: without enough of them, whoever may connect to a node could stop it.
 
 use banyan_consensus::network;
-use banyan_service::internal::SCREENING_CONCURRENCY;
+use banyan_service::cards::SCREENING_CONCURRENCY;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::config::NodeConfig;
@@ -42,7 +42,7 @@ pub fn needed(config: &NodeConfig) -> u64 {
     let peers = network::connections_max(config.topology().nodes().len());
     // `OTHERS` covers the matcher's connections at the default concurrency.
     let is_busy = (config.abis.iter()).any(|it| it.concurrency > SCREENING_CONCURRENCY);
-    let matcher = usize::from(is_busy) * banyan_abis_client::internal::CALLS_MAX;
+    let matcher = usize::from(is_busy) * banyan_abis_client::CALLS_MAX;
     (store_options(config).files_open_max() + clients + peers + matcher + OTHERS) as u64
 }
 

@@ -6,11 +6,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use banyan_node::config::NodeConfig;
-use banyan_node::internal::RecoveryOptions;
-use banyan_node::node::Survivor;
+use banyan_node::node::{RecoveryOptions, Survivor};
 use banyan_node::program::exit;
 use banyan_wire::backup::RestoredState;
-use banyan_wire::internal::succession::describe;
+use banyan_wire::succession::describe;
 use clap::Args;
 use serde::Serialize;
 

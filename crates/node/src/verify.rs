@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use banyan_node::config::NodeConfig;
-use banyan_node::internal::verify;
+use banyan_node::node::verify;
 use banyan_storage::IntegrityReport;
 use clap::Args;
 use serde::Serialize;

@@ -17,17 +17,8 @@ mod site;
 mod store;
 
 pub use config::{Location, SiteConfig};
-pub use error::{Error, OpenError};
-pub use keys::Keys;
-pub use objects::{Listing, Objects};
+pub use error::{Error, OpenError, UNKNOWN_KEY};
+pub use keys::{Keys, stored_size};
+pub use objects::{Fallback, Listing, Objects};
 pub use s3::parse_endpoint;
-pub use store::Store;
-
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::error::UNKNOWN_KEY;
-    pub use crate::keys::stored_size;
-    pub use crate::objects::Fallback;
-    pub use crate::store::parse_prefix;
-}
+pub use store::{Store, parse_prefix};

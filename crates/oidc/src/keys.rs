@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::jwk::Jwk;

@@ -17,8 +17,3 @@ pub use keys::TokenError;
 pub use provider::Provider;
 pub use settings::{Realm, Settings, parse_endpoint};
 pub use transport::{ProviderError, http_client};
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-}

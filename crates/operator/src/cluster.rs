@@ -45,7 +45,7 @@ use banyan_pki as pki;
 
 pub use copying::Copy;
 pub use error::ClusterError;
-pub use files::{BinaryError, Layout, default_topology, find_banyand, topology_text};
+pub use files::{BinaryError, Layout, default_topology, find_banyand, new_key, topology_text};
 pub use ports::{PortPolicy, PortsError, free_port};
 pub use process::Lifetime;
 pub use signals::Stopped;

@@ -13,9 +13,4 @@ mod host;
 pub mod jobs;
 pub mod members;
 
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::cluster::files::new_key;
-    pub use crate::host::{CONFIG_DIR, DEPLOY_RECORD, HostError, ask_host, on_host};
-}
+pub use host::{CONFIG_DIR, DEPLOY_RECORD, HostError, ask_host, on_host};

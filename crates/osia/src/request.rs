@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use axum::http::HeaderMap;
 use banyan_domain::Actor;
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use banyan_service::pipeline::admission::Gate;
 use banyan_service::pipeline::bodies::Reservation;
 use banyan_service::pipeline::operation::Operation;

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::indexes::Term;
-use banyan_domain::internal::book_year;
+use banyan_domain::indexes::{Term, book_year};
 use banyan_domain::outbox::Tracking;
 use banyan_domain::{AreaCode, CalendarDate, Command, PersonRef, Pin, Timestamp};
 use banyan_wire::v1::{OutboxState, OutboxStatus};

@@ -158,7 +158,6 @@ impl Directory {
     }
 
     /// Whether a node's certificates have the identity and the names that the topology gives it.
-    #[doc(hidden)]
     pub fn fits(&self, node: &Node, topology: &Topology) -> Result<bool, PkiError> {
         let current = self.current(node.name())?;
         let [peer, server] = current.as_slice() else {
@@ -179,7 +178,6 @@ impl Directory {
 
     /// Gives the contexts that `pki` wrote the topology's current endpoints, and leaves edited ones
     /// alone. Returns whether the file differed.
-    #[doc(hidden)]
     pub fn refresh_contexts(&self, topology: &Topology) -> Result<bool, PkiError> {
         let old = files::read_optional(&contexts_file(&self.path))?;
         let sections = old.trim_end().split("\n\n");

@@ -147,7 +147,6 @@ pub fn contexts_file(pki: &Path) -> PathBuf {
 ///
 /// # Errors
 /// As [`create`].
-#[doc(hidden)]
 pub fn create_local(options: &Options<'_>) -> Result<Made, PkiError> {
     let made = create(options)?;
     document_key::mark_as_specimen(options.directory)?;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::Fault as ElementFault;
 use banyan_domain::sharing::directory::SharedField;
+use banyan_domain::values::Fault as ElementFault;
 use banyan_domain::{BirthDate, Cmnd, PersonName, Pin};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};

@@ -4,7 +4,7 @@
 
 use std::io::{self, BufRead, Read};
 
-use banyan_io::internal::expansion::Allowance;
+use banyan_io::expansion::Allowance;
 use quick_xml::NsReader;
 use quick_xml::escape::{escape, resolve_xml_entity, unescape};
 use quick_xml::events::{BytesRef, BytesStart, Event};

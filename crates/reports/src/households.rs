@@ -72,7 +72,6 @@ impl Households {
     }
 
     /// A person's head and relation: from the household if it has been read, else from the record.
-    #[doc(hidden)]
     pub fn of(&self, person: &v1::PersonVersion) -> Option<v1::Household> {
         let (data, members) = (person.data.as_ref()?, self.members(Self::id_of(person)));
         let own = members

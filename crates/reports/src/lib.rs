@@ -18,12 +18,6 @@ pub use households::Households;
 pub use month::{ORIGIN_COLUMNS, origin, parse_month};
 pub use sheet::{Sheet, Target};
 
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::duplicates::records::add_page;
-}
-
 /// The reads that reports make besides their scan, on behalf of the user.
 pub trait Source: Sync {
     /// A failed read.

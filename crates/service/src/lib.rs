@@ -3,22 +3,24 @@
 //! [`Service::call`] is the entry point. [`operation`] holds the table of operations and
 //! [`pipeline`] the stages that they share. The other folders hold the handlers, by feature.
 
-mod access;
-mod cards;
+pub mod access;
+pub mod cards;
 pub mod cluster;
 pub mod documents;
 mod mistakes;
 mod outbox;
-mod person;
+pub mod person;
 pub mod pipeline;
 mod registers;
 mod residence;
 mod service;
 pub mod sharing;
 mod statistics;
-mod units;
+pub mod units;
 
 pub use access::refusals::Refusals;
+pub use banyan_card::image::isolate_images;
+pub use banyan_storage::{DraftChanges, DraftStore};
 pub use cards::images::prepare_portrait;
 pub use cluster::drills::Drills;
 pub use cluster::verification::Verifications;
@@ -34,22 +36,3 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// The limit of a message with a phone photo or a scan. It fits a frame between nodes.
 pub const UPLOAD_BYTES_MAX: usize = 8_000 << 10;
-
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::person::lists::plan::{Planner, Step};
-    pub use banyan_card::internal::isolate_images;
-    pub use banyan_storage::internal::{DraftChanges, DraftStore};
-
-    pub use crate::access::citizen::NAMED_AS_RELATIVE;
-    pub use crate::access::relatives::AsRelatives;
-    pub use crate::cards::biometrics::matcher::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
-    pub use crate::cards::images::decoder_error;
-    pub use crate::cards::portrait::portrait_to_upload;
-    pub use crate::cluster::health::files::{Files, RESTART_CHECK};
-    pub use crate::cluster::health::forecast::{Row, Standing, Table};
-    pub use crate::cluster::sites::site_by_id;
-    pub use crate::pipeline::purposes::CONSOLE_PURPOSE;
-    pub use crate::units::places::office as office_name;
-}

@@ -4,9 +4,9 @@ pub(crate) mod monthly;
 
 use std::cmp::Reverse;
 
-use banyan_domain::internal::{FaultReason, reasons};
 use banyan_domain::law::policy::{Action, Resource, decide};
 use banyan_domain::statistics::{AGE_GROUP_YEARS, AGE_GROUPS, FIRST_YEAR, Figures, Report};
+use banyan_domain::values::{FaultReason, reasons};
 use banyan_domain::{Actor, AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, View};
 use banyan_wire::v1::{self, ErrorDetail, GetStatisticsRequest, GetStatisticsResponse};
 

@@ -26,8 +26,8 @@ mod workload;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use banyan_domain::cards::{CardSettings, CardStep, CardView as _, LeaseSigner};
-use banyan_domain::internal::{Feature, SignerId};
+use banyan_domain::cards::{CardSettings, CardStep, CardView as _, LeaseSigner, SignerId};
+use banyan_domain::engine::Feature;
 use banyan_domain::{Command, Envelope, FeatureLevel, Timestamp, View as _};
 use banyan_storage::{EntryKind, StateView, open, schema};
 use banyan_wire::command::{envelope_from_wire, envelope_to_wire};

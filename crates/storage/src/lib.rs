@@ -77,7 +77,10 @@ mod taken_out;
 pub use access::{AccessHits, AccessStore, AccessTerm, ChainError, SEGMENT_RECORDS_MAX};
 pub use ballast::Ballast;
 pub use disk_faults::DiskFaultInjector;
-pub use encryption::{Encryption, EphemeralKey, KeyError, KeyUsage, MasterKey, check_master_key};
+pub use drafts::{DraftChanges, DraftStore};
+pub use encryption::{
+    Encryption, EphemeralKey, KeyError, KeyUsage, MasterKey, check_master_key, is_encrypted,
+};
 pub use fault::{DatabaseError, Fault, FaultCell};
 pub use identity::{FORMAT_VERSION, FORMAT_VERSION_MIN, FirstStart, Identity, IdentityError};
 pub use journal::{AccessRecord, AppendError, Journal};
@@ -86,32 +89,21 @@ pub use log::{LogBounds, LogDone, LogRecord, LogStore, Watermark};
 pub use metrics::{Histogram, JournalMetrics, LatencyCounter, LogMetrics, Metrics, StateMetrics};
 pub use options::StoreOptions;
 pub use pending::Pending;
-pub use repair::needs_repair;
+pub use repair::{
+    defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, needs_repair,
+    repair_times, replacement, resume_repair,
+};
 pub use scrub::{Pace, ScrubError};
 pub use settings::{Setting, TEST_TIMELINE, drill_full_until, timeline_of};
-pub use staging::Staging;
+pub use shadow::Shadow;
+pub use staging::{Staging, mark_resumable};
+pub use state::changed::first_where_not;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Guest, Incoming,
-    InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, ManifestDigest,
-    ManifestError, NameMatch, NameQuery, ReadView, ReadersBusy, Records, Reserved, Rewind, Series,
-    Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep, VerifiedCheckpoint,
-    VerifyError, Violation, decide, open, schema,
+    InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, Likeness,
+    ManifestDigest, ManifestError, NameMatch, NameQuery, ReadView, ReadersBusy, Records, Reserved,
+    Rewind, Series, Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep,
+    VerifiedCheckpoint, VerifyError, Violation, WorkRange, decide, open, registers, schema,
 };
-pub use stores::{OpenError, Stores, purge_allowed};
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::drafts::{DraftChanges, DraftStore};
-    pub use crate::encryption::is_encrypted;
-    pub use crate::repair::{
-        defer_repair, is_overruled, is_repair_deferred, last_repair, may_repair, repair_times,
-        replacement, resume_repair,
-    };
-    pub use crate::shadow::Shadow;
-    pub use crate::staging::mark_resumable;
-    pub use crate::state::changed::first_where_not;
-    pub use crate::state::{Likeness, WorkRange, registers};
-    pub use crate::stores::check_directory;
-}
+pub use stores::{OpenError, Stores, check_directory, purge_allowed};

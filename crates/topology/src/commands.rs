@@ -19,7 +19,6 @@ pub struct SiteCommands {
 
 impl SiteCommands {
     /// The commands of the script `./control`.
-    #[doc(hidden)]
     pub fn of_control_script() -> Self {
         let command = |verb| {
             let parts = ["./control", verb, "{node}", "{address}"];

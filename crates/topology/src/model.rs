@@ -298,7 +298,6 @@ impl Topology {
     }
 
     /// The same cluster without the keys that only a workstation uses. Every release reads it.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_nodes(&self) -> Self {
         let mut plain = self.clone().without_commands();
@@ -309,7 +308,6 @@ impl Topology {
     }
 
     /// The same cluster without these learners, and without the sites that they leave empty.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_learners(mut self, names: &[String]) -> Self {
         self.nodes

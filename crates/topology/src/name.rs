@@ -14,7 +14,6 @@ pub const SLUG_RULE: &str =
 pub(crate) const HOST_RULE: &str = "must be an IP address or a DNS name";
 
 /// The rule for province codes, worded for a fault.
-#[doc(hidden)]
 pub const PROVINCE_RULE: &str =
     "must be a two-digit province code of the General Statistics Office, quoted, such as \"40\"";
 
@@ -72,7 +71,6 @@ fn is_label(label: &str) -> bool {
 
 /// Whether the text has the form of a province code: two digits. Whether the province exists is asked of the
 /// administrative units in `domain`, by the caller that has them.
-#[doc(hidden)]
 #[must_use]
 pub fn is_province(text: &str) -> bool {
     text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit())

@@ -1,9 +1,9 @@
 //! Commands about scans between the wire and the domain, and the names of their objects.
 
-use banyan_domain::internal::Fault;
 use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentId, AttachmentStep, Hour, Upload,
 };
+use banyan_domain::values::Fault;
 use banyan_domain::{Command, PersonRef, Reason};
 
 use crate::gather::Gather;

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::cards::{
     Approval, BiometricFinding, Capture, CaptureRef, Card, CardCause, CardEvent, CardGround,
     CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
-    ReviewDecision,
+    ReviewDecision, SignerId,
 };
-use banyan_domain::internal::{Fault, FaultReason, SignerId, reasons};
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
     AreaCode, Office, PersonId, Pin, Principal, ProvinceCode, Text, Timestamp, VersionNumber,
 };
@@ -249,7 +249,11 @@ pub fn finding_to_wire(finding: &BiometricFinding) -> v1::BiometricFinding {
     }
 }
 
-pub(crate) fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFinding, Vec<Fault>> {
+/// Reads what [`finding_to_wire`] wrote.
+///
+/// # Errors
+/// Every fault.
+pub fn read_finding(finding: &v1::BiometricFinding) -> Result<BiometricFinding, Vec<Fault>> {
     let mut gather = Gather::default();
     let kind = gather.code("kind", finding.kind, FindingKind::from_code);
     let finding = kind.map(|kind| BiometricFinding {

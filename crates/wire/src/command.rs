@@ -13,8 +13,8 @@ mod void;
 
 use std::num::NonZeroU64;
 
-use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_domain::residence::moves::MoveAnswer;
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
     Actor, AllotPin, AnnulDeath, COMMAND_VERSION, Command, CommandHead, CorrectPerson,
     DuplicateStep, EndLink, Envelope, Ethnicity, Fingerprint, IdempotencyKey, ImportId, LegalBasis,

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::Hash;
-use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_domain::sharing::directory::{
     ApprovalCommand, Correction, CorrectionCommand, CorrectionStep, Details, DirectoryChange,
     Entry, EntryId, EntryVersion, Officer, Organisation, Purpose, SharedField, Subject, Terms,
     Title,
 };
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{Actor, Command, Office, Pin, Reason, Role, VersionNumber};
 
 use crate::gather::Gather;

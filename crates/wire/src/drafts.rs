@@ -1,7 +1,7 @@
 //! Drafts and PIN reservations between the wire and the domain.
 
-use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::sharing::drafts::{CONTENT_BYTES_MAX, Draft, DraftKind, ReservePin};
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{Command, Pin, Sex, VersionNumber};
 
 use crate::directory::entry_id;

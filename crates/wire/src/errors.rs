@@ -15,7 +15,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use prost::Message;
 use prost_types::Any;
 use tonic::Status;

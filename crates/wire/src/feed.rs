@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::LazyLock;
 
-use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::sharing::directory::FeedGrant;
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{AreaCode, EventKind};
 
 use crate::directory::read_set;
@@ -91,7 +91,6 @@ impl StoredSubscription {
     }
 
     /// Takes over progress that is further than its own, and returns whether it was.
-    #[doc(hidden)]
     pub fn advance(&mut self, to: &FeedProgress) -> bool {
         let order = |it: Option<FeedUnits>| it.map(|it| (it.from, it.to, it.person));
         let is_further = (self.salt, self.rewound_ms) == (to.salt, to.rewound_ms)
@@ -103,7 +102,6 @@ impl StoredSubscription {
     }
 
     /// Its progress, without its name.
-    #[doc(hidden)]
     #[must_use]
     pub const fn progress(&self) -> FeedProgress {
         FeedProgress {
@@ -139,7 +137,6 @@ impl StoredSubscription {
     }
 }
 
-#[doc(hidden)]
 impl StoredListing {
     /// Whether it has not ended.
     #[must_use]

@@ -1,6 +1,6 @@
 //! Gathers the faults of a message, so that one answer names all of them.
 
-use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::values::{Fault, FaultReason, reasons};
 
 /// Faults found so far. Paths are built only once there is a fault.
 #[derive(Default)]

@@ -20,6 +20,7 @@ pub mod bounded;
 pub mod cards;
 pub mod coalesce;
 pub mod command;
+pub mod conditions;
 pub mod confirmation;
 pub mod csv;
 pub mod cursor;
@@ -27,6 +28,7 @@ pub mod directory;
 pub mod drafts;
 pub mod errors;
 pub mod feed;
+pub mod forecast;
 mod gather;
 mod generated;
 pub mod identity;
@@ -38,8 +40,11 @@ pub mod outbox;
 pub mod outcome;
 pub mod person;
 pub mod record;
+pub mod relation;
+pub mod succession;
 pub mod text;
 pub mod token;
+pub mod transfers;
 pub mod unsent;
 
 /// The largest frame between `banyan import --offline` and `banyand load`, in bytes.
@@ -48,23 +53,6 @@ pub const LOAD_FRAME_BYTES_MAX: usize = 64 << 20;
 pub use generated::FILE_DESCRIPTOR_SET;
 pub use generated::banyan::internal::v1 as internal_v1;
 pub use generated::banyan::v1;
-
-/// For this workspace only, and outside the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::lists::{
-        change_refused, doubt_to_wire, report_to_wire, row_of, terms_from_wire, update_refused,
-    };
-    /// Reads what [`crate::cards::finding_to_wire`] wrote.
-    #[must_use]
-    pub fn biometric_finding(
-        finding: &crate::v1::BiometricFinding,
-    ) -> Option<banyan_domain::cards::BiometricFinding> {
-        crate::cards::read_finding(finding).ok()
-    }
-    pub mod conditions;
-    pub mod forecast;
-    pub mod relation;
-    pub mod succession;
-    pub mod transfers;
-}
+pub use lists::{
+    change_refused, doubt_to_wire, report_to_wire, row_of, terms_from_wire, update_refused,
+};

@@ -1,7 +1,7 @@
 //! Rows of a list and the registry's verdicts on them, between the wire and the domain.
 
-use banyan_domain::internal::{Fault, FaultReason};
-use banyan_domain::internal::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
+use banyan_domain::person::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
+use banyan_domain::values::{Fault, FaultReason};
 use banyan_domain::{BirthDate, PersonField, Text, Timestamp, VersionNumber};
 
 use crate::errors::Code;

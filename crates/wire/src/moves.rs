@@ -1,10 +1,10 @@
 //! Move requests between the wire, the store and the domain.
 
-use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::residence::moves::{
     AnswerMove, Destination, Move, MoveAnswer, MoveState, Mover, MoverState, RequestMove, Stamp,
 };
 use banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX;
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     Command, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place, Principal, Reason,
     Relation, RelationToHead, TemporaryStay, Timestamp,

@@ -9,8 +9,8 @@ pub(crate) mod revision;
 mod slot;
 mod write;
 
-use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::values::limits::NATIONALITIES_MAX;
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
     DocumentKind, DocumentNumber, Household, Nationalities, PersonData, PersonName, Pin, Place,

@@ -27,7 +27,7 @@ mod transcode;
 
 use std::fmt;
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     AuditRecord, CommandName, Decision, Event, EventKind, EventSequence, Finding, FindingCode,
     LegalBasis, NodeId, Office, PersonData, PersonId, PersonVersion, Pin, Position, Principal,
@@ -56,15 +56,11 @@ pub use drafts::decode_draft;
 pub use household::{decode_household, encode_household};
 pub use outcome::{decode_outcome, encode_outcome};
 pub use receipt::decode_receipt;
-pub use reform::{decode_reform, encode_reform};
+pub use reform::{
+    decode_reform, decode_reform_index, decode_withdrawal, encode_reform, encode_withdrawal,
+};
 pub use short_stay::{decode_short_stay, encode_short_stay, short_stay_to_wire};
 pub use transcode::{VersionAddresses, VersionParts};
-
-/// Items for Banyan's own crates. They may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use super::reform::{decode_reform_index, decode_withdrawal, encode_withdrawal};
-}
 
 /// Why a stored value is not a record.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -8,7 +8,7 @@ mod date;
 mod words;
 
 use banyan_domain::FIELDS;
-use banyan_domain::internal::{FaultReason, reasons};
+use banyan_domain::values::{FaultReason, reasons};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 

@@ -106,7 +106,7 @@ impl Image {
 
     /// The cluster's facts, or `None` if they are unreadable.
     pub(crate) fn facts(&self) -> Option<banyan_wire::internal_v1::ClusterFacts> {
-        banyan_consensus::internal::stored_facts(self.membership.as_deref()?).ok()
+        banyan_consensus::stored_facts(self.membership.as_deref()?).ok()
     }
 
     /// What the records of this state are seen through.

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use axum::body::Bytes;
 use banyan_abis_client::{Ids, Kind, Sample, check_id};
 use banyan_card::image::BYTES_MAX;
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};

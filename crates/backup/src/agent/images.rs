@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_objects::internal::Fallback;
+use banyan_objects::Fallback;
 use banyan_storage::{Setting, Stores};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};

@@ -6,9 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::stored_facts;
+use banyan_consensus::stored_facts;
 use banyan_domain::View as _;
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_objects::Store;
 use banyan_storage::Stores;
 use banyan_wire::internal_v1::ClusterFacts;

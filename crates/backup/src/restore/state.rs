@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use banyan_consensus::internal::copy_state;
-use banyan_consensus::{Member, restore};
+use banyan_consensus::{Member, copy_state, restore};
 use banyan_domain::{FeatureLevel, NodeId};
-use banyan_storage::internal::mark_resumable;
-use banyan_storage::{StateStore, Stores};
+use banyan_storage::{StateStore, Stores, mark_resumable};
 use banyan_wire::backup::Until;
 use banyan_wire::json::timestamp;
 

@@ -7,7 +7,8 @@ mod subscriptions;
 
 use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
-use banyan_domain::internal::{Carried, Feature, Restriction, restrictions};
+use banyan_domain::engine::Feature;
+use banyan_domain::registers::{Carried, Restriction, restrictions};
 use banyan_domain::sharing::directory::{DirectoryChange, DirectoryView as _, Entry, Terms};
 use banyan_domain::{
     Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
@@ -28,7 +29,7 @@ use super::ledger::Ledger;
 use super::parting::Parting;
 use crate::error::{BackupError, Result, local};
 
-const PRINCIPAL: &str = banyan_domain::internal::RESTORE_PRINCIPAL;
+const PRINCIPAL: &str = banyan_domain::sharing::drafts::RESTORE_PRINCIPAL;
 const BATCH: usize = 256;
 /// In a running cluster, another change to the feed can come first.
 const FEED_TRIES: usize = 10;

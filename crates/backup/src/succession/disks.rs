@@ -7,11 +7,10 @@
 
 use std::path::{Path, PathBuf};
 
-use banyan_consensus::internal::committed;
+use banyan_consensus::committed;
 use banyan_consensus::restore::{hash_of, incarnation_of};
 use banyan_domain::NodeId;
-use banyan_storage::internal::Shadow;
-use banyan_storage::{LogRecord, LogStore, OpenError, ReadView, StateStore, StoreOptions};
+use banyan_storage::{LogRecord, LogStore, OpenError, ReadView, Shadow, StateStore, StoreOptions};
 use banyan_wire::backup::Until;
 
 use super::ledger::Ledger;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock, restore};
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_domain::{FeatureLevel, Features, NodeId, Position, Timestamp, View as _};
 use banyan_storage::{LogRecord, ReadView, StateStore};
 use banyan_wire::internal_v1::{LogPayload, log_payload::Kind};

@@ -1,12 +1,12 @@
 //! Finds where two states' histories part. Audit records and events are never removed, so the
 //! states share a prefix of each.
 
-use banyan_domain::internal::{RESTORE_PRINCIPAL, UPGRADE_PRINCIPAL};
+use banyan_domain::legacy::UPGRADE_PRINCIPAL;
+use banyan_domain::sharing::drafts::RESTORE_PRINCIPAL;
 use banyan_domain::{
     AuditRecord, Decision, EventSequence, PersonId, Timestamp, VersionNumber, View as _, ViewFault,
 };
-use banyan_storage::internal::first_where_not;
-use banyan_storage::{ReadView, Series};
+use banyan_storage::{ReadView, Series, first_where_not};
 use banyan_wire::backup::RestoredState;
 
 const PAGE: usize = 256;

@@ -11,14 +11,13 @@
 
 use std::collections::BTreeSet;
 
-use banyan_consensus::internal::{append_recovery, first_entry, install_recovery};
 use banyan_consensus::network::Probed;
 use banyan_consensus::recovery::{RecoveryError, Remains};
 use banyan_consensus::restore::{hash_of, incarnation_of};
-use banyan_domain::internal::Feature;
+use banyan_consensus::{append_recovery, first_entry, install_recovery};
+use banyan_domain::engine::Feature;
 use banyan_domain::{NodeId, Position};
-use banyan_storage::internal::Shadow;
-use banyan_storage::{Identity, LogRecord, Setting, StoreOptions, Stores};
+use banyan_storage::{Identity, LogRecord, Setting, Shadow, StoreOptions, Stores};
 use banyan_wire::backup::{RestoredState, Until};
 
 use super::archive::{ARCHIVE, Archive, Workspace};

@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use banyan_consensus::internal::copy_state;
+use banyan_consensus::copy_state;
 use banyan_storage::{EphemeralKey, Identity, Series, Setting, StoreOptions, Stores};
 use banyan_wire::backup::RestoredState;
 

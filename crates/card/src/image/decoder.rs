@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 use std::{io, panic};
 
-use banyan_child::internal::{CallError, Job, Limits, Message, Pool, serve_if_child};
+use banyan_child::{CallError, Job, Limits, Message, Pool, serve_if_child};
 use serde::{Deserialize, Serialize};
 
 use self::refusal::Refusal;

@@ -89,7 +89,7 @@ impl Status {
             ));
         }
         let scan = scan::parse(text);
-        if (checks_card || scan.is_err()) && banyan_card::internal::is_garbled_qr(text) {
+        if (checks_card || scan.is_err()) && banyan_card::is_garbled_qr(text) {
             return Err(garbled());
         }
         let scan = scan.map_err(|error| invalid(&error.to_string()))?;

@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use banyan_card::SignerError;
-use banyan_card::internal::identify_signer;
-use banyan_domain::internal::SignerId;
+use banyan_card::{SignerError, identify_signer};
+use banyan_domain::cards::SignerId;
 use banyan_wire::v1;
 use clap::Args;
 

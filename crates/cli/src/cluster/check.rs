@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use banyan_operator::cluster::access;
-use banyan_wire::internal::conditions::{Area, area, severity_of};
-use banyan_wire::internal::forecast::{forecast_json, word};
+use banyan_wire::conditions::{Area, area, severity_of};
+use banyan_wire::forecast::{forecast_json, word};
 use banyan_wire::v1::{HealthCondition, Severity, StatusResponse, Verdict};
 use schemars::JsonSchema;
 use serde::Serialize;

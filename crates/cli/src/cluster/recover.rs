@@ -8,7 +8,7 @@ use banyan_operator::cluster::LocalCluster;
 use banyan_operator::cluster::access;
 use banyan_operator::evidence;
 use banyan_wire::backup::RestoredState;
-use banyan_wire::internal::succession::describe;
+use banyan_wire::succession::describe;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
 use clap::Args;

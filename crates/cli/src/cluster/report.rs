@@ -13,7 +13,7 @@ use banyan_client::Client;
 use banyan_io::{durable, https};
 use banyan_operator::cluster::{Layout, access, find_banyand};
 use banyan_operator::deploy::in_parallel;
-use banyan_operator::internal::{HostError, ask_host};
+use banyan_operator::{HostError, ask_host};
 use banyan_pki::identities;
 use banyan_topology::Node;
 use clap::Args;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use banyan_operator::cluster::access;
-use banyan_wire::internal::conditions::severity_of;
-use banyan_wire::internal::forecast::{effect, evidence_json, forecast_json, word};
+use banyan_wire::conditions::severity_of;
+use banyan_wire::forecast::{effect, evidence_json, forecast_json, word};
 use banyan_wire::v1;
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -14,7 +14,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{Html, IntoResponse as _, Response};
 use banyan_client::{CallError, Client, Context, Options};
-use banyan_wire::internal::transfers::time_for;
+use banyan_wire::transfers::time_for;
 use reqwest::Url;
 
 use super::COOKIE_PREFIX;

@@ -6,7 +6,7 @@ mod scan;
 use std::io::BufRead;
 
 use banyan_domain::PersonField;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, Subcommand};
 

@@ -3,7 +3,7 @@
 use std::io::BufRead;
 
 use banyan_domain::Relation;
-use banyan_wire::internal::relation::other_words;
+use banyan_wire::relation::other_words;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
 

@@ -9,7 +9,7 @@ use std::{
     vec,
 };
 
-use banyan_io::internal::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
+use banyan_io::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
 use banyan_wire::internal_v1::peer_client;
 use futures::{TryFutureExt as _, future::select_ok};
 use hyper_util::client::legacy::connect::{HttpConnector, dns::Name};

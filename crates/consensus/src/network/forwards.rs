@@ -64,7 +64,6 @@ pub trait ForwardHandler: Send + Sync + 'static {
     }
 
     /// Runs a task for the leader. The default refuses it.
-    #[doc(hidden)]
     fn run_task(
         &self,
         _task: wire::CardTask,
@@ -75,7 +74,6 @@ pub trait ForwardHandler: Send + Sync + 'static {
     }
 
     /// Answers a link probe without blocking. `None` means that this node keeps no evidence.
-    #[doc(hidden)]
     fn exchange(
         &self,
         _from: NodeId,

@@ -113,7 +113,7 @@ async fn handshake<R: AsyncRuntime>(
     };
     // Appends and their answers are waited for: Nagle's delay would only add to them.
     let _ = stream.set_nodelay(true);
-    banyan_io::internal::progress::limit_unsent(&stream);
+    banyan_io::progress::limit_unsent(&stream);
     match R::timeout(HANDSHAKE_WITHIN, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => Some(stream),
         Ok(Err(error)) => {

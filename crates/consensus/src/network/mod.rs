@@ -61,6 +61,7 @@ pub use admission::{Admission, Peer, Refusals};
 pub use client::PeerNetwork;
 pub use forwards::{ForwardError, ForwardHandler};
 pub use incoming::connections_max;
+pub use link_probes::LinkFault;
 pub use links::Links;
 pub use pacing::Pacer;
 pub use pings::PeerVersion;

@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use banyan_io::internal::progress::Progress;
+use banyan_io::progress::Progress;
 use banyan_wire::internal_v1 as wire;
 use futures::{
     FutureExt as _, Stream, StreamExt as _,

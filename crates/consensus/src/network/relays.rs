@@ -7,13 +7,13 @@ use std::{sync::Arc, time::Duration};
 
 use banyan_domain::NodeId;
 use banyan_wire::identity::PermittedRole;
-use banyan_wire::internal::transfers;
 use banyan_wire::internal_v1::{
     CardTask, CardTaskResult, ForwardedAnswer, RelayReply, RelayRequest, relay_reply,
     relay_request::Kind,
     relays_client::RelaysClient,
     relays_server::{Relays, RelaysServer},
 };
+use banyan_wire::transfers;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use openraft::storage::RaftStateMachine;

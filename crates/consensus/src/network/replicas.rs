@@ -3,8 +3,7 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
-use banyan_storage::internal::is_overruled;
-use banyan_storage::{DigestState, Fault, LogRecord, Stores};
+use banyan_storage::{DigestState, Fault, LogRecord, Stores, is_overruled};
 use banyan_wire::internal_v1::{
     self as wire, compare_request::Verdict, replicas_server, snapshot_frame::Kind,
 };

@@ -1,6 +1,6 @@
 //! A commit position from the other side of a fork does not apply to this node's log.
 
-use banyan_consensus::internal::Rollbacks;
+use banyan_consensus::Rollbacks;
 use openraft::type_config::alias::VoteOf;
 
 use crate::{

@@ -5,7 +5,7 @@ use axum::response::Response;
 use banyan_domain::{CommandName, IdempotencyKey};
 use banyan_import::reforms::{self, JULY_2025, ReadFault};
 use banyan_import::table::Options;
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::command::fingerprint;
 use banyan_wire::errors::Code;

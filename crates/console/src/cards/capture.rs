@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use axum::body::Bytes;
 use axum::extract::{Multipart, Path};
 use axum::response::{IntoResponse as _, Response};
-use banyan_card::internal::CROP_CENTRE;
+use banyan_card::image::CROP_CENTRE;
 use banyan_domain::cards::ImagePosition;
 use banyan_wire::cards::image_hash;
 use banyan_wire::errors::{Code, Kind};
@@ -90,7 +90,7 @@ async fn upload(
         };
         if *position == ImagePosition::Portrait {
             let crop = input.get("crop").parse().ok();
-            match banyan_service::internal::portrait_to_upload(content, crop).await {
+            match banyan_service::cards::portrait_to_upload(content, crop).await {
                 Ok(portrait) => content = portrait,
                 Err(detail) if detail.known_code() != Some(Code::InvalidFields) => {
                     failure = Some(detail);

@@ -93,12 +93,12 @@ pub(super) async fn content(
     let permit = DECODERS.acquire().await;
     let converted = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        banyan_service::pipeline::panics::contain(|| banyan_card::internal::displayable(&content))
+        banyan_service::pipeline::panics::contain(|| banyan_card::image::displayable(&content))
     });
     let Ok(Ok(verdict)) = converted.await else {
         return Err(Failure::NotFound);
     };
-    let verdict = verdict.map_err(banyan_service::internal::decoder_error)?;
+    let verdict = verdict.map_err(banyan_service::cards::decoder_error)?;
     // Every stored image was decoded when it was uploaded.
     let (media_type, body) = verdict.map_err(|_| Failure::NotFound)?;
     Ok(([(CONTENT_TYPE, media_type)], body).into_response())

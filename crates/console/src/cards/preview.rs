@@ -1,6 +1,6 @@
 //! The main fields of a card, from the approved data or, before approval, from the current record.
 
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_domain::{BirthDate, PersonField, cards::is_small_child};
 use banyan_wire::v1::{self, ImagePosition};
 use maud::{Markup, html};

@@ -1,6 +1,6 @@
 //! The verdict on a scanned card. It is about the card in hand, never the holder's latest.
 
-use banyan_card::internal::is_garbled_qr;
+use banyan_card::is_garbled_qr;
 use banyan_card::scan::{self, Scan};
 use banyan_wire::v1::{self, CardValidity as Validity};
 use maud::{Markup, html};

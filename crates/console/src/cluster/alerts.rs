@@ -1,6 +1,6 @@
 //! Whether writes work, and each health condition with what to do about it.
 
-use banyan_wire::internal::conditions::severity_of;
+use banyan_wire::conditions::severity_of;
 use banyan_wire::v1::{GetOverviewResponse as Overview, HealthCondition, Severity, StatusResponse};
 use maud::{Markup, html};
 

@@ -1,6 +1,6 @@
 //! What the loss of each site would stop.
 
-use banyan_wire::internal::forecast::word;
+use banyan_wire::forecast::word;
 use banyan_wire::v1::{Certainty, GetOverviewRequest, Stop};
 use maud::{Markup, html};
 

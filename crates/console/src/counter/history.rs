@@ -1,7 +1,7 @@
 //! A record's versions, each with its differences from the one before.
 
 use axum::extract::Path;
-use banyan_domain::internal::Repair;
+use banyan_domain::legacy::Repair;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Markup, html};
 

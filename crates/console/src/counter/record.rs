@@ -1,7 +1,7 @@
 //! The person page: details, residence, household, family and cards.
 
 use axum::extract::Path;
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 

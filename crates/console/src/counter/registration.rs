@@ -1,7 +1,7 @@
 //! Forms that create a record: a birth, and the first registration of an older person.
 
 use banyan_domain::PersonField::{self, *};
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_wire::person::{Entry, Slot, slot, take_birth};
 use banyan_wire::v1::{self, command::Kind};
 

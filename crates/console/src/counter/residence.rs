@@ -1,6 +1,6 @@
 //! Forms for absences, and for the end of a residence.
 
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_domain::{CommandName, PersonField};
 use banyan_wire::v1::{self, command::Kind};
 

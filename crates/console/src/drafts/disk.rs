@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_service::internal::{DraftChanges, DraftStore};
+use banyan_service::{DraftChanges, DraftStore};
 use tokio::sync::OnceCell;
 
 use super::store::View;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use banyan_domain::{CommandName, fold};
-use banyan_service::internal::AsRelatives;
+use banyan_service::access::AsRelatives;
 use banyan_wire::v1::{self, ErrorDetail, Tie, command::Kind};
 use maud::{Markup, html};
 

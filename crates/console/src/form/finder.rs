@@ -2,7 +2,7 @@
 
 use axum::response::Html;
 use banyan_import::values;
-use banyan_service::internal::AsRelatives;
+use banyan_service::access::AsRelatives;
 use banyan_wire::v1;
 use maud::{Markup, html};
 

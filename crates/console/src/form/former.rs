@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::NamedPlace;
+use banyan_domain::units::NamedPlace;
 use banyan_domain::{AreaCode, CalendarDate, UnitsOn};
 use banyan_wire::person::place_from_wire;
 use banyan_wire::v1;

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use banyan_domain::internal::{Argument, FaultReason};
+use banyan_domain::values::{Argument, FaultReason};
 use banyan_wire::errors::Code;
 use banyan_wire::text::{
     BLOOD_GROUPS, DEATH_KINDS, MARITAL_STATUSES, RELATIONS, SEXES, in_vietnamese,

@@ -9,7 +9,7 @@ use banyan_domain::law::policy::Denial;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::import_id;
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};

@@ -2,7 +2,7 @@
 
 use axum::extract::Path;
 use banyan_domain::{ImportId, PersonId};
-use banyan_import::internal::UndoState as State;
+use banyan_import::UndoState as State;
 use banyan_wire::cards::given;
 use banyan_wire::v1;
 use maud::{Markup, html};

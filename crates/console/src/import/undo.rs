@@ -1,7 +1,7 @@
 //! The forms that take the steps of undoing an import.
 
 use axum::extract::Path;
-use banyan_import::internal::{UndoState as State, UndoStep};
+use banyan_import::{UndoState as State, UndoStep};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer};
 use maud::{Markup, html};

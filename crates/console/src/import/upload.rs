@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use axum::body::Bytes;
-use banyan_domain::internal::FaultReason;
-use banyan_import::forms::{Column, Format, OpenFault, Reader, Row, Settings};
-use banyan_import::internal::{List, Rivals};
+use banyan_domain::values::FaultReason;
+use banyan_import::forms::{Column, Format, List, OpenFault, Reader, Rivals, Row, Settings};
 use banyan_import::table::Options;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;

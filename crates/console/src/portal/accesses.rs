@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::sharing::directory::EntryKind;
 use banyan_domain::{Actor, CalendarDate, Timestamp};
-use banyan_service::internal::NAMED_AS_RELATIVE;
+use banyan_service::access::NAMED_AS_RELATIVE;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, AccessEntry};
 use maud::{Markup, html};

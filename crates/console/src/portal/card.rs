@@ -2,7 +2,7 @@
 
 use axum::extract::Path;
 use banyan_domain::AreaCode;
-use banyan_service::internal::office_name;
+use banyan_service::units::office_name;
 use banyan_wire::v1::{self, CardState, CardStep, ErrorDetail};
 use maud::{Markup, html};
 

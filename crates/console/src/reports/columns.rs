@@ -1,7 +1,7 @@
 //! The columns of lists of persons. The screen, the printout and the download share them.
 
 use banyan_domain::PersonField;
-use banyan_domain::internal::PlaceOf;
+use banyan_domain::units::PlaceOf;
 use banyan_reports::Households;
 use banyan_wire::v1::{self, Relation};
 use maud::{Markup, html};

@@ -1,7 +1,6 @@
 //! Compares the residents of a unit with each other, and lists probable duplicates.
 
-use banyan_reports::duplicates::{self, Level, Pair, Records, Status};
-use banyan_reports::internal::add_page;
+use banyan_reports::duplicates::{self, Level, Pair, Records, Status, add_page};
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{CardKey, CardValue};
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{CalendarDate, View, ViewFault};
 
 /// Part of feature level 3. Further years need a new level.

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::Text;
-use crate::internal::{Fault, reasons};
 use crate::values::codes::coded;
+use crate::values::faults::Fault;
+use crate::values::reasons;
 
 /// A 256-bit hash.
 pub type Hash = [u8; 32];

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{Capture, CardGround, Checks, Hash};
-use crate::internal::SignerId;
+use crate::cards::signer::SignerId;
 use crate::values::codes::coded;
 use crate::values::ids::number;
 use crate::{
@@ -194,7 +194,6 @@ pub struct Card {
     /// The latest print names places by the dates of their entry, as from feature level 4.
     pub has_dated_places: bool,
     /// The signer of the current serial, if its lease named one. Not part of the stable API.
-    #[doc(hidden)]
     pub signer: Option<SignerId>,
     /// The lease of the current serial named a specimen signer.
     pub specimen: bool,

@@ -7,7 +7,8 @@ use super::{
     Capture, CardGround, CardId, EnrolmentProgress, ExistingCard, Hash, MatchResult, MatchingMode,
     ReviewDecision, Serial,
 };
-use crate::internal::{Feature, SignerId};
+use crate::cards::signer::SignerId;
+use crate::engine::gates::Feature;
 use crate::values::codes::coded;
 use crate::{CalendarDate, CommandName, FeatureLevel, Pin, ProvinceCode, Reason, VersionNumber};
 
@@ -183,7 +184,6 @@ pub struct CardSettings {
     /// The days for which a rejected, withdrawn or cancelled file keeps its images; 0 for ever.
     pub image_retention_days: Option<u32>,
     /// Signers to add to the revoked ones. Not part of the stable API.
-    #[doc(hidden)]
     pub revoked_signers: BTreeSet<SignerId>,
 }
 

@@ -5,7 +5,9 @@
 use super::{
     BiometricFinding, Capture, CaptureRef, Card, CardId, CardView, FindingKind, ReviewDecision,
 };
-use crate::internal::{Feature, kept_captures, kept_record};
+use crate::cards::retention::kept_captures;
+use crate::engine::gates::Feature;
+use crate::registers::parent_access::kept_record;
 use crate::{PersonVersion, ViewFault};
 
 /// Why none of a person's files can proceed.

@@ -31,4 +31,9 @@ pub use existing::{ExistingCard, StatedExpiry};
 pub use identity::{BiometricStop, earlier_captures};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
+pub use retention::{
+    EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
+    kept_captures,
+};
+pub use signer::{SignerId, card_queue_keys, has_revoked_signer, revoked_signers};
 pub use state::{CardKey, CardValue, CardView, Queue};

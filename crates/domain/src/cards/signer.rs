@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::{Card, CardKey, CardValue, Queue};
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
+use crate::values::reasons;
 use crate::{View, ViewFault};
 
 /// The first 8 bytes of the SHA-256 fingerprint of a signer's certificate.

@@ -6,7 +6,8 @@ use super::{
     Backlog, CHIP_BYTES_DEFAULT, Calendar, Capture, Card, CardEvent, CardId, CardState,
     CardValidity, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
 };
-use crate::internal::{Feature, SignerId, has_revoked_signer};
+use crate::cards::signer::{SignerId, has_revoked_signer};
+use crate::engine::gates::Feature;
 use crate::{
     CalendarDate, CommandName, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View,
     ViewFault,
@@ -20,7 +21,6 @@ pub enum Queue {
     /// The files of an office.
     Office(Office),
     /// The files whose current serial has this signer.
-    #[doc(hidden)]
     Signer(SignerId),
 }
 
@@ -66,7 +66,6 @@ pub enum CardKey {
     /// The time before which such applications had lost their images when that period last changed.
     ImagesExpired,
     /// The revoked signers.
-    #[doc(hidden)]
     RevokedSigners,
 }
 
@@ -84,7 +83,6 @@ pub enum CardValue {
     /// A capture and its id at the matcher.
     Enrolment(Enrolment),
     /// Document signers.
-    #[doc(hidden)]
     Signers(BTreeSet<SignerId>),
 }
 

@@ -4,3 +4,7 @@ pub(crate) mod entered;
 pub(crate) mod link;
 pub(crate) mod rules;
 pub(crate) mod unregistered;
+
+pub use entered::{
+    Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
+};

@@ -582,7 +582,6 @@ impl Command {
     }
 
     /// The birth that this registers, with a new or a reserved PIN.
-    #[doc(hidden)]
     #[must_use]
     pub const fn birth(&self) -> Option<&RegisterBirth> {
         match self {

@@ -63,7 +63,6 @@ coded! {
 
 impl EventKind {
     /// Whether the event makes a version of a record. Only these kinds can be granted.
-    #[doc(hidden)]
     #[must_use]
     pub const fn makes_version(self) -> bool {
         !matches!(self, Self::ListingEnded)

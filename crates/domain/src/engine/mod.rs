@@ -7,3 +7,6 @@ pub(crate) mod features;
 pub(crate) mod gates;
 pub mod rules;
 pub(crate) mod state;
+
+pub use gates::Feature;
+pub use state::tables::Tables;

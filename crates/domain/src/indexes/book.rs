@@ -1,7 +1,7 @@
 //! Civil-status books, whose numbers restart each year.
 
 use super::hash;
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{
     CalendarDate, DocumentKind, DocumentNumber, FeatureLevel, FormKey, PersonVersion,
     SourceDocument, Units,

@@ -11,8 +11,11 @@ pub(crate) mod rules;
 pub(crate) mod search;
 mod term;
 
+pub use book::{book_year, document_key};
+pub use name_forms::NameForm;
 pub use quality::{Measure, QualityCounts};
-pub use search::{SearchKey, SearchValue};
+pub use rows::row_terms;
+pub use search::{SearchKey, SearchValue, search_entries};
 pub use term::Term;
 
 /// A BLAKE3 prefix over texts that contain no zero byte.

@@ -1,7 +1,7 @@
 //! Terms that still lead from a list's row to its record after a typing error in it is corrected.
 
 use super::{Term, hash};
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{
     DocumentKind, FeatureLevel, Locality, Office, PersonData, PersonVersion, SourceDocument,
     WardCode, fold,

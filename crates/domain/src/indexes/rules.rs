@@ -5,9 +5,11 @@ use std::collections::btree_map::Entry;
 
 use crate::engine::rules::work::history;
 use crate::indexes::rows::row_terms;
+use crate::indexes::search::search_entries;
 use crate::indexes::{QualityCounts, Term};
-use crate::internal::{Census, all_data, search_entries};
+use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
+use crate::statistics::state::census::Census;
 use crate::{FeatureLevel, ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.

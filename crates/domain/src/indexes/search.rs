@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::name_forms::NameForm;
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{
     AreaCode, BirthDate, FeatureLevel, Locality, PersonData, PersonId, PersonVersion, Place,
     TemporaryStay, Units, UnitsOn,

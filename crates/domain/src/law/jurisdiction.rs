@@ -1,6 +1,6 @@
 //! Which office registers a civil-status event, by the law of the day on which it is entered.
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{CalendarDate, CommandName, Features};
 
 /// What the office of a ward may register, beyond the domestic events of its permanent residents.

@@ -12,16 +12,17 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::civil::rules::families;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Work, history};
 use crate::engine::rules::{ApplyContext, audit, outcome};
 use crate::indexes::Term;
 use crate::indexes::rules::Indexer;
-use crate::internal::Feature;
-use crate::internal::{Census, FaultReason};
 use crate::mistakes::rules::merged_fields;
 use crate::residence::rules::households::Households;
 use crate::statistics::rules::Deltas;
+use crate::statistics::state::census::Census;
+use crate::values::faults::FaultReason;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,

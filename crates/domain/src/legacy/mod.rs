@@ -6,3 +6,5 @@ pub(crate) mod level_1;
 pub(crate) mod level_2;
 pub(crate) mod level_3;
 pub(crate) mod migration;
+
+pub use migration::{PRINCIPAL as UPGRADE_PRINCIPAL, Repair};

@@ -6,3 +6,6 @@ pub(crate) mod revision;
 pub(crate) mod rules;
 pub(crate) mod state;
 pub(crate) mod void;
+
+pub use revision::{Amendment, EventEffect, Revision, Standing, is_move_taken_back};
+pub use state::void_request::{has_request_outside_undo, requesting_version};

@@ -3,8 +3,9 @@
 use std::fmt;
 use std::num::NonZeroU64;
 
-use crate::internal::{FaultReason, reasons};
 use crate::values::codes::coded;
+use crate::values::faults::FaultReason;
+use crate::values::reasons;
 use crate::{CommandName, PersonRef, Provenance, Reason};
 
 /// Identifies the registrations that one import made.

@@ -6,10 +6,10 @@
 //! of an accepted direct request, which may also wait in an outbox if its reply was lost.
 
 use crate::civil::rules::birth;
+use crate::engine::gates::Feature;
 use crate::engine::rules::retries::Known;
 use crate::engine::rules::work::{Work, history};
 use crate::engine::rules::{dated_key, verdict};
-use crate::internal::Feature;
 use crate::law::policy::Denial;
 use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
 use crate::person::rules::{earlier_record, findings};

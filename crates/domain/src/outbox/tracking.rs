@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
-use crate::internal::FaultReason;
+use crate::values::faults::FaultReason;
 use crate::{IdempotencyKey, Principal};
 
 /// Crockford's base 32.

@@ -1,11 +1,12 @@
 //! The table of a person's fields. Redaction, purposes, verification, corrections, command-line
 //! flags, forms, import and record pages iterate over it. See `docs/internals/adding-a-field.md`.
 
-use crate::internal::{FaultReason, reasons};
 use crate::law::Item;
 use crate::law::policy::Fields;
 use crate::person::record::{Household, Nationalities, PersonData, RelatedPerson, TemporaryStay};
 use crate::values::codes::coded;
+use crate::values::faults::FaultReason;
+use crate::values::reasons;
 use crate::{BirthDate, Cmnd, Contact, PersonName, Place, Text};
 
 /// A member of [`PersonData`], in the order of [`FIELDS`].

@@ -11,3 +11,13 @@ pub(crate) mod state;
 pub(crate) mod timeline;
 pub(crate) mod valid_time;
 pub(crate) mod version;
+
+pub use readers::lists::{
+    Classifier, GENERATED_HOUSEHOLD, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey, RowTerms,
+    RowVerdict, correction_key,
+};
+pub use state::past::Past;
+pub use state::reading::{
+    Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
+};
+pub use timeline::all_data;

@@ -1,8 +1,9 @@
 //! A reference to a person, by PIN or by record number.
 
-use crate::internal::{FaultReason, reasons};
 use crate::person::pin::Pin;
+use crate::values::faults::FaultReason;
 use crate::values::ids::PersonId;
+use crate::values::reasons;
 
 /// Whom a command or a read is about: by number, or, as long as there is none, by record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -13,12 +13,13 @@
 use std::fmt;
 
 use crate::engine::command::rejection::PlaceProblem;
-use crate::internal::{FaultReason, reasons};
 use crate::units::{Units, UnitsOn};
 use crate::values::codes::Sex;
 use crate::values::date::BirthDate;
+use crate::values::faults::FaultReason;
 use crate::values::limits::BUCKET_NUMBERS;
 use crate::values::places::{AreaCode, CountryNumber, ProvinceCode};
+use crate::values::reasons;
 
 /// A personal identification number: 12 digits of the legal form, without a check digit (Decree 137/2015/ND-CP Art. 13; Circular
 /// 59/2021/TT-BCA). Its `Debug` hides it and it has no `Display`.

@@ -3,13 +3,13 @@
 
 use std::fmt;
 
-use crate::internal::{Fault, FaultReason, reasons};
 use crate::person::pin::{Cmnd, Pin};
 use crate::residence::household::AbsenceCase;
 use crate::units::UnitsOn;
 use crate::values::codes::{BloodGroup, DeathKind, FindingCode, MaritalStatus, Relation, Sex};
 use crate::values::contact::Contact;
 use crate::values::date::{BirthDate, CalendarDate, DeathDate};
+use crate::values::faults::{Fault, FaultReason};
 use crate::values::ids::PersonId;
 use crate::values::limits::{
     FINDINGS_MAX, HOUSEHOLD_MEMBERS_MAX, HOUSEHOLD_NUMBER_CHARS_MAX, NATIONALITIES_MAX,
@@ -17,6 +17,7 @@ use crate::values::limits::{
 };
 use crate::values::name::PersonName;
 use crate::values::places::{CountryCode, Place};
+use crate::values::reasons;
 use crate::values::text::Text;
 
 /// Something about a version that could not be confirmed and was kept as written.

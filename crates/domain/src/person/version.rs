@@ -53,10 +53,8 @@ pub struct PersonVersion {
     /// Key of the request that made this version.
     pub key: IdempotencyKey,
     /// The entered family facts; `None` below feature level 4. Not part of the stable API.
-    #[doc(hidden)]
     pub entered: Option<Box<Entered>>,
     /// What this version says about mistakes in the history. Not part of the stable API.
-    #[doc(hidden)]
     pub revision: Revision,
 }
 
@@ -307,7 +305,6 @@ impl PersonVersion {
     }
 
     /// The date of the death. A missing person has none.
-    #[doc(hidden)]
     #[must_use]
     pub fn death_date(&self) -> Option<crate::DeathDate> {
         let death = self.death.as_ref().map(|it| it.date);

@@ -1,6 +1,6 @@
 //! A parent's access to a minor child's documents, and the bars that end it.
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::person::state::reading::guardianship::came_of_age;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::sharing::drafts::DraftView as _;

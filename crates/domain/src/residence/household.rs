@@ -6,14 +6,15 @@
 use std::fmt;
 
 use crate::civil::link::{Link, LinkEnding, RelationshipRole};
-use crate::internal::{Fault, reasons};
 use crate::person::record::{Household, RelatedPerson};
 use crate::residence::domicile::Locality;
 use crate::values::codes::{Relation, coded};
 use crate::values::date::CalendarDate;
+use crate::values::faults::Fault;
 use crate::values::ids::{HouseholdId, PersonId, Timestamp, VersionNumber};
 use crate::values::limits::{HOUSEHOLD_NUMBER_CHARS_MAX, RELATION_TEXT_CHARS_MAX};
 use crate::values::places::Place;
+use crate::values::reasons;
 use crate::values::text::Text;
 
 /// What somebody is to the head of a household.

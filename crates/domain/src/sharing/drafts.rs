@@ -2,9 +2,11 @@
 
 pub(crate) mod deletion;
 
+pub use deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+
 use std::fmt;
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::law::policy::Resource;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue, EntryId};
 use crate::values::codes::coded;

@@ -4,3 +4,5 @@ pub mod directory;
 pub mod drafts;
 pub(crate) mod readers;
 pub(crate) mod rules;
+
+pub use readers::feed::{Coverage, EventLog, Notice, Step, Subscriber};

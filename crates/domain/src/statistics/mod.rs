@@ -11,5 +11,5 @@ pub(crate) mod state;
 pub use crate::legacy::level_2::counts::Home;
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Period, RowKey, Scope};
 pub use report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
-use state::census::Census;
+pub use state::census::Census;
 pub use state::movements::Movement;

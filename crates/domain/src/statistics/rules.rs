@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::cards::{Card, CardId, CardValue, CardView as _};
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::Census;
-use crate::internal::Feature;
+use crate::statistics::state::census::Census;
 use crate::statistics::{Cell, Fact, RowKey};
 use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 

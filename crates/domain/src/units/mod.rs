@@ -27,12 +27,14 @@ use crate::values::places::{
 };
 
 pub use area::Area;
+pub use editions::{area_differs, edition_of, list_of_edition};
 use latest::Latest;
 pub use named::{NamedPlace, may_be_unsettled_in};
 pub use reform::{
     CountryChange, Reform, ReformNumber, ReformRecord, UnitChange, UnitFault, UnitName, UnitProblem,
 };
 pub use state::recorded::{PlaceOf, may_settle};
+pub use withdrawal::replay_reform;
 
 static FIRST: LazyLock<Arc<Units>> = LazyLock::new(|| Arc::new(first::load()));
 

@@ -1,10 +1,10 @@
 //! Reforms of administrative units.
 
 use crate::engine::command::rejection::Rejection;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::View;
-use crate::internal::Feature;
 use crate::law::policy::Resource;
 use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem};
 use crate::values::limits::{REFORM_AHEAD_DAYS_MAX, UNIT_FAULTS_MAX};

@@ -4,8 +4,9 @@
 
 use std::fmt;
 
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
 use crate::values::limits::EMAIL_BYTES_MAX;
+use crate::values::reasons;
 
 /// Digits of an international number, with those of the country (ITU-T E.164).
 const DIGITS: std::ops::RangeInclusive<usize> = 8..=15;

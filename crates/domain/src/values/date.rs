@@ -4,9 +4,10 @@ use std::fmt;
 
 use time::{Date, Month};
 
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
 use crate::values::ids::Timestamp;
 use crate::values::limits::{YEAR_MAX, YEAR_MIN};
+use crate::values::reasons;
 
 /// Viet Nam keeps UTC+7 all year; legal days are counted there.
 const LOCAL_OFFSET_MS: i64 = 7 * 3_600 * 1_000;

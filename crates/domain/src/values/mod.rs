@@ -15,3 +15,6 @@ pub(crate) mod places;
 pub mod reasons;
 pub(crate) mod spelling;
 pub(crate) mod text;
+
+pub use address::addresses_agree;
+pub use faults::{Argument, Fault, FaultReason, ReasonRow};

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::engine::features::FeatureLevel;
-use crate::internal::{Fault, FaultReason, reasons};
 use crate::values::date::BirthDate;
+use crate::values::faults::{Fault, FaultReason};
 use crate::values::letters::{is_letter, lower};
 use crate::values::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
+use crate::values::reasons;
 use crate::values::spelling::{common, fold_parts, spellings};
 use crate::values::text::normalise;
 

@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
 use crate::values::limits::PLACE_DETAIL_CHARS_MAX;
+use crate::values::reasons;
 use crate::values::text::Text;
 
 macro_rules! digits {

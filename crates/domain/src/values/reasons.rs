@@ -6,7 +6,7 @@
 #[macro_export]
 macro_rules! reason_table {
     (in $family:literal; $($name:ident = $message:literal;)+) => {
-        use $crate::internal::FaultReason;
+        use $crate::values::FaultReason;
 
         $(
             #[doc = concat!("``` ", $message, " ```")]

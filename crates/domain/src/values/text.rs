@@ -8,9 +8,10 @@ use unicode_normalization::{
     IsNormalized, UnicodeNormalization, char::is_combining_mark, is_nfc_quick,
 };
 
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
 use crate::values::letters::is_space;
 use crate::values::limits::{COMBINING_RUN_MAX, RAW_TEXT_CHARS_MAX};
+use crate::values::reasons;
 
 /// Normalises a text: NFC, white space trimmed and folded to single spaces.
 ///

@@ -1,8 +1,8 @@
 //! Hiding a registered person's draft is a request to void the record.
 
-use banyan_domain::internal::{is_deleted_for, migrate_to};
+use banyan_domain::engine::rules::migrate_to;
 use banyan_domain::sharing::directory::EntryId;
-use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftView as _};
+use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftView as _, is_deleted_for};
 use banyan_domain::{
     Actor, Command, FeatureLevel, FindingCode, NameOfficer, PersonId, Principal, Reason, Role, Sex,
     VersionNumber, VoidRecord, VoidStep,

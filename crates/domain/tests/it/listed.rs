@@ -1,6 +1,8 @@
 //! Household lists in cases that the random histories do not reach.
 
-use banyan_domain::internal::{Past, as_entered, entered_by, has_drifted, household_number};
+use banyan_domain::civil::{as_entered, entered_by, household_number};
+use banyan_domain::engine::rules::has_drifted;
+use banyan_domain::person::Past;
 use banyan_domain::*;
 
 use crate::story::Registry;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{Area, NamedPlace, may_be_unsettled_in};
+use banyan_domain::units::{Area, NamedPlace, may_be_unsettled_in};
 use banyan_domain::{AreaCode, CalendarDate, Locality, Units, UnitsOn};
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::{NamedPlace, may_be_unsettled_in};
+use banyan_domain::units::{NamedPlace, may_be_unsettled_in};
 use banyan_domain::{AreaCode, CalendarDate, Place, Reform, UnitChange, UnitName, Units};
 
 use crate::words::codes;

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use banyan_domain::internal::{Fault, FaultReason};
+use banyan_domain::values::{Fault, FaultReason};
 use banyan_domain::{
     AreaCode, BirthDate, CalendarDate, Cmnd, CountryCode, DistrictCode, DocumentNumber, Ethnicity,
     NameKey, Office, PersonName, Pin, Principal, ProvinceCode, Religion, Role, Text, Timestamp,

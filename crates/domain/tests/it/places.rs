@@ -1,7 +1,7 @@
 //! A place has the date of the document that entered it, and any successor of a split ward can
 //! settle a home there. Steps use the words of [`crate::story`], separated by `; `.
 
-use banyan_domain::internal::{NamedPlace, PlaceOf};
+use banyan_domain::units::{NamedPlace, PlaceOf};
 use banyan_domain::{CalendarDate, FeatureLevel, PersonField, PersonId, View as _};
 
 use crate::story::Registry;

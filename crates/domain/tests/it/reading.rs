@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banyan_domain::internal::{Reading, card_residence, read, read_for_office};
+use banyan_domain::person::{Reading, card_residence, read, read_for_office};
 use banyan_domain::*;
 
 use crate::fixtures::{NOON, day, death_of, link_of, named, person, province, registration, today};

@@ -3,7 +3,7 @@
 mod office;
 mod parent_access;
 
-use banyan_domain::internal::{is_task_for, open_work, restrictions, verify_registers};
+use banyan_domain::registers::{is_task_for, open_work, restrictions, verify_registers};
 use banyan_domain::{AreaCode, FeatureLevel, MemoryView, Mutation, Rejection, TaskKind};
 
 use crate::fixtures::today;

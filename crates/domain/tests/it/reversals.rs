@@ -120,7 +120,8 @@ fn a_refusal_never_advises_taking_back_a_reversal() {
 
 #[test]
 fn a_wrong_address_leaves_the_past_of_a_member_who_has_moved_out() {
-    use banyan_domain::{CalendarDate, Timestamp, internal::Past};
+    use banyan_domain::person::Past;
+    use banyan_domain::{CalendarDate, Timestamp};
     for leaves in [
         "RegisterHousehold; pin: $wife; place: 40/412/16669",
         "EndResidence; pin: $wife; how: SETTLED_ABROAD",
@@ -410,7 +411,7 @@ fn two_members_of_one_household_are_parted_without_a_trace() {
         &mut registry,
         "RecordDeath; pin: $man; died: DECEASED 2018-01-01\nChangeHead; pin: $twin; on: 2020-01-01",
     );
-    let past = banyan_domain::internal::Past {
+    let past = banyan_domain::person::Past {
         view: &registry.view,
         day: banyan_domain::CalendarDate::parse("2022-01-01").unwrap(),
         known_at: banyan_domain::Timestamp(i64::MAX),
@@ -484,7 +485,7 @@ fn a_name_that_was_taken_back_links_no_form() {
         let registry = story(&lines.join("\n"));
         let child = record(&registry, 4);
         assert_eq!(
-            banyan_domain::internal::has_drifted(&registry.view, &child),
+            banyan_domain::engine::rules::has_drifted(&registry.view, &child),
             Ok(false)
         );
         child.links.iter().any(|it| it.holds())
@@ -531,7 +532,7 @@ fn a_reform_is_withdrawn_until_it_is_in_force() {
 
 #[test]
 fn a_request_shows_that_its_move_was_taken_back() {
-    use banyan_domain::internal::is_move_taken_back;
+    use banyan_domain::mistakes::is_move_taken_back;
     use banyan_domain::residence::moves::MoveView as _;
     let registry = story(
         "RequestMove; members: $other HEAD; place: 40/412/16669
@@ -547,7 +548,7 @@ fn a_request_shows_that_its_move_was_taken_back() {
 
 #[test]
 fn a_feed_of_deaths_stops_following_a_person_whose_death_is_annulled() {
-    use banyan_domain::internal::{Coverage, Step, Subscriber};
+    use banyan_domain::sharing::{Coverage, Step, Subscriber};
     let registry = story(
         "RecordDeath; pin: $other; died: DECEASED 2026-01-10
         RevertEvent; pin: $other; event: RecordDeath; $second

@@ -65,7 +65,8 @@ use banyan_domain::{
     Transition, VersionNumber, View as _, VoidStep, WithdrawReform, expire, migrate,
 };
 
-use banyan_domain::internal::{EventEffect, Standing, migrate_to};
+use banyan_domain::engine::rules::migrate_to;
+use banyan_domain::mistakes::{EventEffect, Standing};
 use banyan_domain::residence::moves::MoveAnswer;
 use banyan_domain::values::limits::KEYS_STORED_MAX;
 
@@ -340,7 +341,7 @@ impl Registry {
                 Command::WithdrawReform(Box::new(WithdrawReform::new(number, reason(given))))
             }
             CommandName::BarParent | CommandName::LiftParentBar => {
-                Command::ParentBar(Box::new(banyan_domain::internal::ParentBarCommand {
+                Command::ParentBar(Box::new(banyan_domain::registers::ParentBarCommand {
                     child: self.pin(given).into(),
                     parent: self.numbered(given.get("with").unwrap()),
                     barred: name == CommandName::BarParent,

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::{Repair, household_number};
+use banyan_domain::civil::household_number;
+use banyan_domain::legacy::Repair;
 use banyan_domain::{
     FIELDS, FieldValue, Link, LinkEnding, PersonData, PersonField, PersonId, PersonVersion,
     RelatedPerson, RelationshipRole, VersionNumber, View,

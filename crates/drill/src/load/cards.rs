@@ -65,13 +65,11 @@ impl CardOffice {
     }
 
     /// Takes a step as the second officer.
-    #[doc(hidden)]
     pub fn review(&self, step: v1::CardCommand) -> BoxFuture<'_, Result<v1::CardOutcome>> {
         Box::pin(async move { submit(&self.reviewer, step).await?.map_err(unexpected) })
     }
 
     /// Like [`Self::enrol`], but stops before the approval.
-    #[doc(hidden)]
     pub fn capture<'a>(
         &'a self,
         pin: &'a str,

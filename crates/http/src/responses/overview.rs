@@ -1,7 +1,7 @@
 //! The JSON form of the cluster overview.
 
 use banyan_wire::cards::given;
-use banyan_wire::internal::forecast::{forecast_json, loss_json};
+use banyan_wire::forecast::{forecast_json, loss_json};
 use banyan_wire::json::timestamp;
 use banyan_wire::v1::{self, ErrorDetail};
 use schemars::JsonSchema;

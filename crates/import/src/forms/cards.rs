@@ -8,7 +8,7 @@ mod tests;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::v1;
 use columns::Field;
 pub use columns::Mapping;

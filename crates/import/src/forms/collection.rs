@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_qcvn::xml::{self, Element};
 use banyan_qcvn::{EXPORT_MARK, NAMESPACE};
 use banyan_wire::{text, v1};
@@ -81,7 +81,6 @@ impl<R: BufRead> Collection<R> {
     }
 
     /// Reads a member without a head as saying nothing about the household.
-    #[doc(hidden)]
     pub fn for_update(&mut self) {
         self.is_update = true;
     }

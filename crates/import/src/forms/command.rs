@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use banyan_domain::FIELDS;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::person::{Slot, slot};
 use banyan_wire::{text, v1};
 use v1::command::Kind;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::{Column, HeaderFault};
 use crate::reasons;

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::reasons;

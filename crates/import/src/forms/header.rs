@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::names::Target;
 use super::{COLUMNS, Column, OpenFault, Settings};

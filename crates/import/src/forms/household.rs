@@ -3,7 +3,8 @@
 use std::collections::HashMap;
 use std::io;
 
-use banyan_domain::internal::{FaultReason, GENERATED_HOUSEHOLD, addresses_agree};
+use banyan_domain::person::GENERATED_HOUSEHOLD;
+use banyan_domain::values::{FaultReason, addresses_agree};
 use banyan_wire::v1::Relation;
 
 use super::layout::Layout;

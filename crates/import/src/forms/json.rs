@@ -1,7 +1,7 @@
 //! One line of JSON Lines as a form.
 
 use crate::reasons;
-use banyan_io::internal::expansion;
+use banyan_io::expansion;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 

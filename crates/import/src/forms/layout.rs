@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::io::BufRead;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::csv::unescaped;
 use unicode_normalization::char::is_combining_mark;
 

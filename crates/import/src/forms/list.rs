@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::GENERATED_HOUSEHOLD;
+use banyan_domain::person::GENERATED_HOUSEHOLD;
 use banyan_domain::{PersonField, PersonName, fold};
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};

@@ -40,7 +40,9 @@ pub use command::{column_of, command_of, parse_date};
 pub use faults::{OpenFault, RowFault};
 pub use form::Form;
 pub use header::{HeaderFault, Mapping};
+pub use list::List;
 pub use reader::{LINE_BYTES_MAX, Reader, Row};
+pub use rivals::Rivals;
 pub use settings::{EthnicCodes, Settings, Supplied};
 pub use writer::Writer;
 

@@ -1,7 +1,7 @@
 //! Words and signs that stand for no value, or for the value above.
 
 use crate::reasons;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 

@@ -1,6 +1,6 @@
 //! Fills the places of a form: from its own cells first, then from flags and headings.
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::placeholder::is_placeholder;
 use super::tally::Tally;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::v1;
 
 use super::corrections::Copy;
@@ -252,7 +252,6 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// Reads an exported member without a head as saying nothing about the household.
-    #[doc(hidden)]
     pub fn for_update(&mut self) {
         self.is_update = true;
     }
@@ -364,7 +363,6 @@ impl<R: BufRead> Reader<R> {
     ///
     /// # Errors
     /// As [`Self::cells_at`].
-    #[doc(hidden)]
     pub fn copy_at(&mut self, line: u64) -> io::Result<Vec<String>> {
         let mut whole = None;
         while self.table.line() < line && self.advance()? {

@@ -1,6 +1,6 @@
 //! The second reading of a form that is invalid as written: spaces, names for codes, lost zeros.
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, RowFault, command};
@@ -61,7 +61,7 @@ pub(super) fn lookup(form: &Form, province: Column) -> values::Lookup {
 fn keep_relation_text(form: &mut Form) {
     let relation = form.get(Column::HouseholdRelation).to_owned();
     if form.get(Column::HouseholdRelationText).is_empty()
-        && banyan_wire::internal::relation::other_words(&relation).is_some()
+        && banyan_wire::relation::other_words(&relation).is_some()
     {
         form.set(Column::HouseholdRelationText, relation);
     }

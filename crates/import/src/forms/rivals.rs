@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use banyan_domain::fold;
-use banyan_domain::internal::RIVALS_MAX;
+use banyan_domain::person::RIVALS_MAX;
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, command::Kind};
 

@@ -2,7 +2,7 @@
 
 use std::io::BufRead;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::Column;
 use super::heading::is_numbering;

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_wire::text::{ETHNICITIES, ethnicity_of_1979};
 
 use super::names::Target;

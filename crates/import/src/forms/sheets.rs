@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io::BufRead;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::heading::{self, Heading, is_numbering};
 use super::names::Target;

@@ -1,6 +1,6 @@
 //! Counts what the reader skips or reinterprets, for its notes.
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use crate::reasons;
 

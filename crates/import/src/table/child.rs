@@ -8,7 +8,7 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use banyan_child::internal::{CallError, Child, Job, Limits, Message, serve_if_child};
+use banyan_child::{CallError, Child, Job, Limits, Message, serve_if_child};
 
 use super::sheet::{Marks, Sheet};
 use super::workbook::{self, BYTES_MAX, ReadError};

@@ -3,7 +3,7 @@
 use std::io::{self, Cursor, Read as _};
 
 use crate::reasons;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use calamine::{Reader as _, SheetType, SheetVisible, Xlsx};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 

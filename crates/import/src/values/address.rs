@@ -1,6 +1,6 @@
 //! Reads an address in one cell beside the units that other cells or flags give.
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 
 use super::hamlet::{
     is_below_ward, is_house, is_in, is_number, is_numbered, precedes_local_name, runs_into_ward,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use crate::reasons;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Each word is the stored characters followed by the letter shown. UniKey and Bamboo agree on both

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_domain::{AreaCode, Units};
 use unicode_normalization::UnicodeNormalization as _;
 

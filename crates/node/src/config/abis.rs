@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banyan_abis_client::{Options, parse_url};
-use banyan_service::internal::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
+use banyan_service::cards::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
 use serde::Deserialize;
 use serde_json::json;
 use toml::Value;

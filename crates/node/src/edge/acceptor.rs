@@ -126,7 +126,7 @@ impl Handshake {
     async fn run(self, stream: TcpStream) {
         // Answers are small and waited for: Nagle's delay would only add to them.
         let _ = stream.set_nodelay(true);
-        banyan_io::internal::progress::limit_unsent(&stream);
+        banyan_io::progress::limit_unsent(&stream);
         let shaken = tokio::time::timeout(HANDSHAKE_DEADLINE, self.acceptor.accept(stream)).await;
         let stream = match shaken {
             Ok(Ok(stream)) => stream,

@@ -14,7 +14,7 @@ use banyan_service::pipeline::limiter::{Counted, Counter};
 use banyan_service::pipeline::panics::contained;
 use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
 use banyan_wire::errors::{self, Code};
-use banyan_wire::internal::transfers;
+use banyan_wire::transfers;
 use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::ErrorDetail;
 use futures::future::BoxFuture;

@@ -9,12 +9,12 @@ use std::io;
 
 use banyan_consensus::Member;
 use banyan_consensus::loading::{self, LoadError};
-use banyan_domain::internal::{RowDoubt, RowKey};
 use banyan_domain::law::policy::Authorised;
+use banyan_domain::person::{RowDoubt, RowKey};
 use banyan_domain::{Actor, Envelope, NodeId, Position, Principal, Role, Timestamp, Units};
 use banyan_domain::{CalendarDate, View as _};
 use banyan_service::cluster::plan::planned_members;
-use banyan_service::internal::{Planner, Step};
+use banyan_service::person::{Planner, Step};
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_service::pipeline::commands::batch::{Batch, prepare_import};
 use banyan_service::pipeline::errors;
@@ -25,11 +25,11 @@ use banyan_storage::{
 };
 use banyan_topology::Node;
 use banyan_wire::errors::Code;
-use banyan_wire::internal::{doubt_to_wire, row_of, terms_from_wire};
 use banyan_wire::outcome::outcome_to_wire;
 use banyan_wire::record::{EncodedData, encode_data};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{ErrorDetail, ListRow, SubmitBatchRequest, SubmitBatchResponse};
+use banyan_wire::{doubt_to_wire, row_of, terms_from_wire};
 use rand::rngs::StdRng;
 use rand::{RngCore as _, SeedableRng as _};
 use std::sync::Arc;

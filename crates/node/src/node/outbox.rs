@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use anyhow::ensure;
-use banyan_consensus::internal::stored_facts;
+use banyan_consensus::stored_facts;
 use banyan_domain::{CalendarDate, NodeId, Timestamp};
-use banyan_service::internal::site_by_id;
+use banyan_service::cluster::site_by_id;
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_service::pipeline::trust::site_speaks_for;
 use banyan_storage::{Stores, outbox};

@@ -8,8 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use banyan_backup::internal::{Recovery, RecoveryFailure};
-use banyan_backup::{Repository, Settings};
+use banyan_backup::{Recovery, RecoveryFailure, Repository, Settings};
 use banyan_consensus::network::probe;
 use banyan_consensus::recovery::{self, Remains};
 use banyan_domain::{NodeId, Position};

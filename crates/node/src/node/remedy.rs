@@ -9,8 +9,10 @@ use std::time::{Duration, Instant};
 use banyan_consensus::{Member, StartError as ConsensusError};
 use banyan_service::cluster::metrics::Metrics;
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
-use banyan_storage::internal::{is_encrypted, is_repair_deferred, replacement, resume_repair};
-use banyan_storage::{Fault, FaultCell, OpenError, drill_full_until, needs_repair};
+use banyan_storage::{
+    Fault, FaultCell, OpenError, drill_full_until, is_encrypted, is_repair_deferred, needs_repair,
+    replacement, resume_repair,
+};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 

@@ -7,17 +7,18 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use banyan_consensus::Member;
-use banyan_consensus::internal::{fetch_replacement, install_replacement};
 use banyan_consensus::network::PeerTls;
 use banyan_consensus::repair::{RefillError, refill};
+use banyan_consensus::{Member, fetch_replacement, install_replacement};
 use banyan_domain::NodeId;
 use banyan_service::Service;
 use banyan_service::cluster::jobs::{Job, Outcome, Placement};
 use banyan_service::cluster::plan::member;
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
-use banyan_storage::internal::{defer_repair, may_repair, resume_repair};
-use banyan_storage::{Fault, FirstStart, OpenError, Setting, Stores, VerifiedCheckpoint};
+use banyan_storage::{
+    Fault, FirstStart, OpenError, Setting, Stores, VerifiedCheckpoint, defer_repair, may_repair,
+    resume_repair,
+};
 use tokio::time::sleep;
 
 use super::assembly::STORES_CLOSE_MAX;

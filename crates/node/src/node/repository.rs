@@ -7,8 +7,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banyan_backup::internal::DiskSource;
-use banyan_backup::{Destination, Repository, Surroundings};
+use banyan_backup::{Destination, DiskSource, Repository, Surroundings};
 use banyan_consensus::network::probe;
 use banyan_domain::NodeId;
 use banyan_service::cluster::plan::planned_members;

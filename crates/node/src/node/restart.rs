@@ -12,11 +12,10 @@ use std::time::Duration;
 use banyan_io::blocking::Resource;
 use banyan_objects::Keys;
 use banyan_service::Service;
+use banyan_service::cluster::health::{Files, RESTART_CHECK};
 use banyan_service::cluster::jobs::{Job, Outcome, Placement};
-use banyan_service::internal::{Files, RESTART_CHECK};
 use banyan_service::pipeline::clock::SharedClock;
-use banyan_storage::check_master_key;
-use banyan_storage::internal::check_directory;
+use banyan_storage::{check_directory, check_master_key};
 
 use super::opening::{Prerequisites, identity};
 use crate::certificates::{Credentials, PemFiles};

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_domain::NodeId;
 use banyan_issuance::images::generated;
-use banyan_service::internal::{Row, Standing, Table};
+use banyan_service::cluster::health::{Row, Standing, Table};
 use banyan_topology::SurvivalGoal;
 use banyan_wire::json::token;
 use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;

@@ -21,7 +21,6 @@ pub(super) struct Absence {
     whole: Topology,
 }
 
-#[doc(hidden)]
 impl LocalCluster {
     /// The learners that are left out.
     pub fn absent(&self) -> &[String] {

@@ -212,13 +212,11 @@ impl LocalCluster {
     }
 
     /// Whether the nodes run on other machines.
-    #[doc(hidden)]
     pub fn is_remote(&self) -> bool {
         self.banyand.as_os_str().is_empty()
     }
 
     /// This directory's copy of a file that the nodes have at `path`.
-    #[doc(hidden)]
     pub fn own_copy(&self, path: &str) -> String {
         match Path::new(path).strip_prefix(CONFIG_DIR) {
             Ok(file) if self.is_remote() => self.layout.directory.join(file).display().to_string(),

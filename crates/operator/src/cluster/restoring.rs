@@ -23,7 +23,6 @@ impl LocalCluster {
     }
 
     /// As [`LocalCluster::will_end`]. Other machines start their nodes a minute after `outage`.
-    #[doc(hidden)]
     pub fn will_end_for(&mut self, nodes: &[String], outage: Duration) -> Result<(), ClusterError> {
         for node in nodes {
             if let Some(NodeProcess::Remote(process)) = self.processes.get_mut(node) {
@@ -39,14 +38,12 @@ impl LocalCluster {
     }
 
     /// Forgets what a drill that died with its guard was ending. Needs the drill lock.
-    #[doc(hidden)]
     pub fn forget_ending(&mut self) -> Result<(), ClusterError> {
         self.leaving.clear();
         self.write_state()
     }
 
     /// Starts these nodes, and tries those on other machines again until `patience` has passed.
-    #[doc(hidden)]
     pub async fn start_again(
         &mut self,
         nodes: &[String],

@@ -52,7 +52,6 @@ impl LocalCluster {
     }
 
     /// Waits for the end of nodes that were sent SIGKILL.
-    #[doc(hidden)]
     pub async fn reap(&mut self, nodes: &[String]) -> Result<(), ClusterError> {
         for name in nodes {
             self.wait_for_end(name).await?;

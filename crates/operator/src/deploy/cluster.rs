@@ -7,7 +7,7 @@ use std::time::Duration;
 use banyan_client::Client;
 use banyan_topology::survival::majority;
 use banyan_topology::{Node, Topology};
-use banyan_wire::internal::forecast::effect;
+use banyan_wire::forecast::effect;
 use banyan_wire::v1::{
     Certainty, ClusterService, GetOverviewRequest, MemberStatus, StatusResponse,
 };

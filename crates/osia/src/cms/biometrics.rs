@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::cards::{Capture, ImagePosition, MissingReason};
-use banyan_service::internal::portrait_to_upload;
+use banyan_service::cards::portrait_to_upload;
 use banyan_wire::cards::{IMAGE_BYTES_PER_CALL, capture_to_wire, image_hash};
 use banyan_wire::v1::{self, ErrorDetail};
 use base64::prelude::{BASE64_STANDARD, Engine as _};

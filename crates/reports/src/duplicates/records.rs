@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
 use banyan_domain::{FindingCode, Units};
-use banyan_matching::internal::WARDS;
+use banyan_matching::person::WARDS;
 use banyan_matching::{Table, person};
 use banyan_wire::json::{date, full_name, word};
 use banyan_wire::person::date_to_wire;

@@ -19,6 +19,9 @@ mod retention;
 mod shipper;
 pub(crate) mod verify;
 
+pub use citizen::NAMED_AS_RELATIVE;
+pub use relatives::AsRelatives;
+
 use std::time::Duration;
 
 use crate::Service;

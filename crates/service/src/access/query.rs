@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use banyan_domain::internal::{Fault, reasons};
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{PersonId, PersonRef, View as _, ViewFault};
 use banyan_storage::{ChainError, ReadView};
 use banyan_wire::errors::Code;

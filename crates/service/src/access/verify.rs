@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_storage::ChainError;
 use banyan_wire::internal_v1::ChainHead;
 use banyan_wire::record::access::ChainId;

@@ -8,9 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_backup::internal::Rotation;
-use banyan_domain::cards::{CardId, CardKey, CardView as _};
-use banyan_domain::internal::{image_cutoff, kept_captures};
+use banyan_backup::Rotation;
+use banyan_domain::cards::{CardId, CardKey, CardView as _, image_cutoff, kept_captures};
 use banyan_domain::law::policy::Denial;
 use banyan_domain::registers::attachments::{AttachmentId, Hour};
 use banyan_domain::{PersonId, Role, Timestamp, VersionNumber, View as _, ViewFault};

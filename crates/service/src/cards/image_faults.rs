@@ -1,7 +1,7 @@
 //! Collects the faults of uploaded images together with their causes.
 
 use banyan_card::image::ImageError;
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_wire::v1::{Cause, ErrorDetail};
 
 use crate::pipeline::validation::Faults;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use banyan_card::image::{self, Kind};
-use banyan_card::internal::{self as decoder, DecoderUnavailable};
+use banyan_card::image::{self, DecoderUnavailable, Kind};
+use banyan_card::internal as decoder;
 use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
-use banyan_domain::internal::{Fault, FaultReason, reasons};
 use banyan_domain::registers::attachments::AttachmentStep;
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{Command, Envelope, Rejection, Role, View as _};
 use banyan_objects::{Error, Objects};
 use banyan_wire::attachments;
@@ -296,7 +296,7 @@ pub(crate) async fn get_card_images(
             "only the centre may read the images of a closed application",
         ));
     }
-    let expired = |view: &_| banyan_domain::internal::have_images_expired(view, &card);
+    let expired = |view: &_| banyan_domain::cards::have_images_expired(view, &card);
     if viewer.reading.read(expired)? {
         let text = "the application's images were deleted at the end of their retention period";
         return Err(ErrorDetail::new(Code::ImageNotStored, text));

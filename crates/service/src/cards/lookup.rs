@@ -1,8 +1,8 @@
 //! Look-ups of card files and of a card's validity.
 
-use banyan_card::internal::{has_garbled_letters, may_have_lost_letters};
+use banyan_card::{has_garbled_letters, may_have_lost_letters};
 use banyan_domain::cards::{Approval, Card, CardId, CardValidity, CardView as _, Serial};
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     BirthDate, CalendarDate, Cmnd, Ethnicity, PersonData, PersonId, Pin, RelatedPerson, Religion,
     Role, VersionNumber, View as _, ViewFault, fold,

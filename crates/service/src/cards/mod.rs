@@ -13,3 +13,7 @@ pub(crate) mod queues;
 pub(crate) mod specimens;
 pub(crate) mod tasks;
 pub(crate) mod viewer;
+
+pub use biometrics::matcher::{SCREENING_CONCURRENCY, SCREENING_CONCURRENCY_MAX};
+pub use images::decoder_error;
+pub use portrait::portrait_to_upload;

@@ -1,7 +1,6 @@
 //! What an adapter does with a photo before it uploads it.
 
-use banyan_card::image::{BYTES_MAX, ImageError};
-use banyan_card::internal::{CROP_CENTRE, crop_portrait};
+use banyan_card::image::{BYTES_MAX, CROP_CENTRE, ImageError, crop_portrait};
 use banyan_domain::cards::ImagePosition;
 use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;

@@ -2,14 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue};
-use banyan_domain::internal::{Area, Fault, FaultReason, Feature, SignerId, WorkQueue, reasons};
+use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue, SignerId};
+use banyan_domain::engine::Feature;
+use banyan_domain::registers::WorkQueue;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::units::Area;
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
     AreaCode, CalendarDate, Office, PersonId, ProvinceCode, UnitsOn, View as _, ViewFault,
 };
-use banyan_storage::ReadView;
-use banyan_storage::internal::WorkRange;
+use banyan_storage::{ReadView, WorkRange};
 use banyan_wire::cards::given;
 use banyan_wire::person::{date_from_wire, date_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};

@@ -1,9 +1,8 @@
 //! Decides which card files a caller may see, and how they appear today.
 
 use banyan_domain::cards::{
-    BiometricStop, Card, CardState, CardValidity, CardView as _, MatchingMode,
+    BiometricStop, Card, CardState, CardValidity, CardView as _, MatchingMode, has_revoked_signer,
 };
-use banyan_domain::internal::has_revoked_signer;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
 use banyan_wire::cards::card_to_wire;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use banyan_consensus::{BootstrapError, Status as RaftStatus, TransferError};
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{NodeId, Position, View as _};
 use banyan_storage::DigestState as Digest;
 use banyan_topology::survival::VoterState;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_domain::NodeId;
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_storage::drill_full_until;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{

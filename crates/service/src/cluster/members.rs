@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banyan_consensus::{Member, MemberChange, MemberChangeError, Status as RaftStatus};
 use banyan_domain::NodeId;
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_topology::name::{ENDPOINT_RULE, SLUG_RULE, is_endpoint, is_slug};
 use banyan_topology::survival::ChangeOfVoters;
 use banyan_wire::errors::Code;

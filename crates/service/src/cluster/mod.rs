@@ -19,3 +19,5 @@ pub(crate) mod time;
 pub(crate) mod timeline;
 pub(crate) mod upgrade;
 pub(crate) mod verification;
+
+pub use sites::site_by_id;

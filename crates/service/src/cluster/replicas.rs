@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness, internal::Witnesses};
+use banyan_consensus::{Comparison, DiskSpace, ReplicaDigest, Witness, Witnesses};
 use banyan_storage::{Pace, ScrubError};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use banyan_backup::Agent;
 use banyan_consensus::{Member, Status};
-use banyan_domain::internal::{Fault, Feature};
+use banyan_domain::engine::Feature;
+use banyan_domain::values::Fault;
 use banyan_domain::{NodeId, View};
 use banyan_topology::name::{PROVINCE_RULE, is_province};
 use banyan_topology::{SiteRole, Topology};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banyan_consensus::{ClockVerdict, ProposeError};
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::values::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS};
 use banyan_domain::{Envelope, FeatureLevel, Features, Timestamp, View as _};
 use banyan_storage::{Rewind, TimeChange};

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use banyan_consensus::MemberStatus;
 use banyan_consensus::network::PeerVersion;
-use banyan_domain::internal::{Feature, Repair};
+use banyan_domain::engine::Feature;
+use banyan_domain::legacy::Repair;
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_storage::UpgradeStep;
 use banyan_wire::errors::Code;

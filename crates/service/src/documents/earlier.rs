@@ -1,7 +1,7 @@
 //! Keeps a document valid when an upgrade has only added to what it states.
 
 use banyan_document::{Kind, Subject};
-use banyan_domain::internal::UPGRADE_PRINCIPAL;
+use banyan_domain::legacy::UPGRADE_PRINCIPAL;
 use banyan_domain::{
     MaritalStatus, PersonData, PersonId, PersonVersion, RelatedPerson, VersionNumber, ViewFault,
     fold,

@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
-use banyan_domain::internal::{DoubtCause, Feature, PlaceOf, Reading, read};
+use banyan_domain::engine::Feature;
+use banyan_domain::person::{DoubtCause, Reading, read};
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::units::PlaceOf;
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Ethnicity, FieldValue, LifeStatus, Link, LinkEnding,
     MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelationshipRole,

@@ -1,8 +1,8 @@
 //! Issues a document.
 
 use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
-use banyan_domain::internal::Fault;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::values::Fault;
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Timestamp, View as _, ViewFault,
 };

@@ -1,8 +1,9 @@
 //! What a parent may obtain of a minor child's documents, and the lists of children and bars.
 
 use banyan_document::{Kind, Subject};
-use banyan_domain::internal::{addresses_agree, has_parental_access, kept_record, parent_bars};
 use banyan_domain::law::policy::{Action, Denial, Fields};
+use banyan_domain::registers::{has_parental_access, kept_record, parent_bars};
+use banyan_domain::values::addresses_agree;
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Place, RelationshipRole as Tie,
     View as _, ViewFault,

@@ -1,7 +1,7 @@
 //! The slip for a queued command. It states nothing about the registry, so a cut-off node signs it.
 
 use banyan_document::SLIP;
-use banyan_domain::internal::Standing;
+use banyan_domain::mistakes::Standing;
 use banyan_domain::outbox::{Tracking, receipt};
 use banyan_domain::{
     AreaCode, CalendarDate, CommandName, Principal, Timestamp, Verdict, View as _,

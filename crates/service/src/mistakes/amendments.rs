@@ -1,6 +1,7 @@
 //! Reads a history in which events were taken back or given another date.
 
-use banyan_domain::internal::{EventEffect, Feature, Standing};
+use banyan_domain::engine::Feature;
+use banyan_domain::mistakes::{EventEffect, Standing};
 use banyan_domain::{CalendarDate, PersonId, PersonVersion, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::birth_date_to_wire;
@@ -67,7 +68,6 @@ impl Amendments {
 
 impl Service {
     /// Whether the cluster's feature level lets events be taken back. Not part of the stable API.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_reversals(&self) -> bool {
         self.read_local(is_enabled).unwrap_or(false)

@@ -2,7 +2,8 @@
 //!
 //! These functions check no policy: pass only records that an operation has returned to the caller.
 
-use banyan_domain::internal::{is_deleted_for, open_deletions, requesting_version};
+use banyan_domain::mistakes::requesting_version;
+use banyan_domain::sharing::drafts::{is_deleted_for, open_deletions};
 use banyan_domain::{Actor, PersonId, View as _};
 use banyan_wire::v1::ErrorDetail;
 

@@ -1,7 +1,8 @@
 //! Lists imports, so that an officer can find one to undo. The list names no citizen.
 
 use banyan_domain::indexes::Term;
-use banyan_domain::internal::{Area, has_request_outside_undo};
+use banyan_domain::mistakes::has_request_outside_undo;
+use banyan_domain::units::Area;
 use banyan_domain::{FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::cards::given;

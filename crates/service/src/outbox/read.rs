@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use banyan_domain::internal::FaultReason;
 use banyan_domain::law::policy::Denial;
 use banyan_domain::outbox::{Tracking, sees};
+use banyan_domain::values::FaultReason;
 use banyan_domain::{AreaCode, Role, fold};
 use banyan_outbox::{Item, Refusal};
 use banyan_wire::errors::Code;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::Fault;
 use banyan_domain::law::policy::Action;
+use banyan_domain::values::Fault;
 use banyan_domain::values::limits::GET_PERSONS_MAX;
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin};
 use banyan_wire::v1::{

@@ -1,8 +1,8 @@
 //! `GetPerson` for adapters that send protobuf. An office's look-up of a current record by PIN is
 //! most of a node's work, and is answered without decoding the record.
 
-use banyan_domain::internal::may_be_unsettled_in;
 use banyan_domain::law::policy::{Action, Fields, Resource, decide};
+use banyan_domain::units::may_be_unsettled_in;
 use banyan_domain::{Actor, Pin, Role, Text, UnitsOn};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;

@@ -1,14 +1,13 @@
 //! Finds persons: exact matches nationwide, and approximate ones within the caller's area.
 
-use banyan_domain::internal::NameForm;
+use banyan_domain::indexes::NameForm;
 use banyan_domain::law::policy::{Action, Fields};
 use banyan_domain::values::limits::FIND_LIMIT_MAX;
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, Cmnd, FeatureLevel, PersonName, PersonVersion, Pin, View,
     ViewFault,
 };
-use banyan_storage::internal::Likeness;
-use banyan_storage::{NameQuery, ReadView};
+use banyan_storage::{Likeness, NameQuery, ReadView};
 use banyan_wire::person;
 use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse};
 

@@ -5,7 +5,7 @@
 //! about 0.1 ms, and Raft and its peers, on a runtime of their own, not at all. What is bounded in size is read so (one
 //! person, or one person's versions); what is longer runs on a thread of storage (`batch_get`).
 
-use banyan_domain::internal::entered_by;
+use banyan_domain::civil::entered_by;
 use banyan_domain::law::policy::{Action, Denial, Fields};
 use banyan_domain::values::limits::HISTORY_PAGE_MAX;
 use banyan_domain::{

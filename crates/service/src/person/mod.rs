@@ -11,3 +11,5 @@ mod reference;
 pub(crate) mod scan;
 pub(crate) mod scope;
 mod selection;
+
+pub use lists::plan::{Planner, Step};

@@ -1,7 +1,7 @@
 //! Records as offices and citizens are shown them. Histories show what is stored instead.
 
-use banyan_domain::internal::{read, read_for_office};
 use banyan_domain::law::policy::Fields;
+use banyan_domain::person::{read, read_for_office};
 use banyan_domain::{CalendarDate, LinkEnd, PersonVersion, Timestamp, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::with_fields;

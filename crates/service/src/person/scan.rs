@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_domain::internal::{Fault, FaultReason, Feature, fingerprint_duplicate, is_task_for};
+use banyan_domain::engine::Feature;
+use banyan_domain::engine::rules::fingerprint_duplicate;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::registers::is_task_for;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::values::limits::SCAN_PAGE_MAX;
+use banyan_domain::values::{Fault, FaultReason};
 use banyan_domain::{Actor, CalendarDate, FeatureLevel, PersonId, TaskKind, UnitsOn, View as _};
 use banyan_wire::cursor::{Cursor, ScanId};
 use banyan_wire::errors::Code;

@@ -2,10 +2,11 @@
 
 use std::sync::OnceLock;
 
-use banyan_domain::internal::household_number;
-use banyan_domain::internal::{Area, Fault, FaultReason, may_settle, reasons};
+use banyan_domain::civil::household_number;
 use banyan_domain::law::policy::Resource;
+use banyan_domain::units::{Area, may_settle};
 use banyan_domain::values::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
     AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, LifeStatus, Locality, PersonId,
     PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,

@@ -1,7 +1,7 @@
 //! The `only` filter of a scan.
 
 use banyan_domain::indexes::Measure;
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_domain::{FindingCode, PersonVersion};
 use banyan_wire::v1::MissingItems;
 

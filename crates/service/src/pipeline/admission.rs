@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banyan_domain::{NodeId, Principal, Role};
 use banyan_wire::errors::Code;
-use banyan_wire::internal::transfers;
+use banyan_wire::transfers;
 use banyan_wire::v1::ErrorDetail;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banyan_domain::Principal;
 use banyan_wire::errors::Code;
-use banyan_wire::internal::transfers::time_for;
+use banyan_wire::transfers::time_for;
 use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;
 use http_body::Body;

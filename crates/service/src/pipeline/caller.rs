@@ -56,7 +56,7 @@ pub struct CallContext {
     /// Set by the account check.
     pub(crate) organisation: Option<Arc<str>>,
     pub(crate) office: Option<Arc<str>>,
-    /// See [`AsRelatives`](crate::internal::AsRelatives).
+    /// See [`AsRelatives`](crate::access::relatives::AsRelatives).
     pub(crate) reads_relatives: bool,
     /// The PIN by which the request names its subject.
     pub(crate) named_pin: Option<banyan_domain::Pin>,

@@ -18,3 +18,5 @@ pub mod routing;
 pub mod trust;
 pub(crate) mod upstream;
 pub(crate) mod validation;
+
+pub use purposes::CONSOLE_PURPOSE;

@@ -1,7 +1,7 @@
 //! Redacts records according to policy and bounds the size of a response.
 
-use banyan_domain::internal::may_settle;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
+use banyan_domain::units::may_settle;
 use banyan_domain::{Actor, CalendarDate, PersonRef, PersonVersion, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 pub(crate) use banyan_wire::person::with_fields;

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use banyan_wire::errors::Code;
-use banyan_wire::internal::transfers;
+use banyan_wire::transfers;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, ErrorDetail};

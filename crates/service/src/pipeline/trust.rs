@@ -15,14 +15,12 @@ pub fn may_speak_for(topology: &Topology, units: UnitsOn<'_>, node: NodeId, acto
 }
 
 /// Whether a member of the running cluster may act for a caller.
-#[doc(hidden)]
 #[must_use]
 pub fn speaks_for(service: &Service, units: UnitsOn<'_>, node: NodeId, actor: &Actor) -> bool {
     site_speaks_for(service.site_of_node(node).as_ref(), units, actor)
 }
 
 /// A provincial node may act only for its own registrars; any other known node, for everyone.
-#[doc(hidden)]
 #[must_use]
 pub fn site_speaks_for(site: Option<&MemberSite>, units: UnitsOn<'_>, actor: &Actor) -> bool {
     match site.and_then(|it| Some((role_of(it)?, &it.province))) {

@@ -1,7 +1,7 @@
 //! Collects all validation errors of a request.
 
 use banyan_domain::Text;
-use banyan_domain::internal::{Fault, FaultReason};
+use banyan_domain::values::{Fault, FaultReason};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::internal::{Area, FaultReason};
 use banyan_domain::law::policy::{Action, Resource, decide};
+use banyan_domain::units::Area;
+use banyan_domain::values::FaultReason;
 use banyan_domain::{AreaCode, FeatureLevel, UnitsOn, View, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::v1::{CountResidentsRequest, CountResidentsResponse, ErrorDetail, UnitCount};

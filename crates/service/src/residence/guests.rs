@@ -3,7 +3,8 @@
 use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
-use banyan_domain::internal::{Area, Fault};
+use banyan_domain::units::Area;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn, View as _,
     ViewFault,

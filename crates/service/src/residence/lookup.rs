@@ -1,6 +1,6 @@
 //! A person's residences and household, now or at an earlier time.
 
-use banyan_domain::internal::as_entered;
+use banyan_domain::civil::as_entered;
 use banyan_domain::law::policy::{Action, Denial, Fields, is_at_home};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,

@@ -1,8 +1,9 @@
 //! Lists move requests for the wards that take part in them.
 
-use banyan_domain::internal::{Area, is_move_taken_back};
 use banyan_domain::law::policy::{Action, Fields};
+use banyan_domain::mistakes::is_move_taken_back;
 use banyan_domain::residence::moves::{Move, MoveList, MoveState, MoveView as _, MoverState};
+use banyan_domain::units::Area;
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin, Place, View as _};
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::indexes::{Measure, QualityCounts};
-use banyan_domain::internal::Area;
+use banyan_domain::units::Area;
 use banyan_domain::{AreaCode, FindingCode, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::v1::{NamedCount, UnitCount, UnitQuality};

@@ -1,10 +1,10 @@
 //! Reads of drafts and aliases.
 
-use banyan_domain::internal::{Area, is_deleted_for};
 use banyan_domain::law::policy::{Action, Denial, decide};
 use banyan_domain::sharing::drafts::{
-    DraftKind, DraftVersion, DraftView as _, default_alias, record_of_alias,
+    DraftKind, DraftVersion, DraftView as _, default_alias, is_deleted_for, record_of_alias,
 };
+use banyan_domain::units::Area;
 use banyan_domain::{Actor, CommandName, PersonId, VersionNumber, View};
 use banyan_wire::cards::given;
 use banyan_wire::directory::entry_id;

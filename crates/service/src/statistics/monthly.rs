@@ -1,8 +1,8 @@
 //! The monthly report: a unit's opening count, births, deaths, moves and closing count.
 
-use banyan_domain::internal::{Fault, reasons};
 use banyan_domain::law::policy::{Action, Resource, decide};
 use banyan_domain::statistics::{FIRST_YEAR, Figures, Report};
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{AreaCode, CalendarDate, FeatureLevel, Timestamp, UnitsOn, View};
 use banyan_wire::v1::{
     ErrorDetail, GetMonthlyReportRequest, GetMonthlyReportResponse, MonthlyFigures,

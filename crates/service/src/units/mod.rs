@@ -2,7 +2,10 @@
 
 pub(crate) mod places;
 
-use banyan_domain::internal::{Area, Fault, NamedPlace};
+pub use places::office as office_name;
+
+use banyan_domain::units::{Area, NamedPlace};
+use banyan_domain::values::Fault;
 use banyan_domain::values::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{AreaCode, CalendarDate, Place, ReformNumber, UnitName, UnitsOn, fold};
 use banyan_wire::command::reform_to_wire;

@@ -1,7 +1,9 @@
 //! Places and offices in the words of documents and cards. [`NamedPlace`] resolves them.
 
 use banyan_domain::cards::Card;
-use banyan_domain::internal::{Feature, NamedPlace, PlaceOf, card_residence};
+use banyan_domain::engine::Feature;
+use banyan_domain::person::card_residence;
+use banyan_domain::units::{NamedPlace, PlaceOf};
 use banyan_domain::{
     AreaCode, CalendarDate, FIELDS, PersonField, PersonId, PersonVersion, Place, Text, UnitsOn,
     VersionNumber, View as _, ViewFault,

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::cards::{CardId, CardKey, CardView as _, Queue};
-use banyan_domain::internal::{EXPIRING_STATES, abandoned_at, image_cutoff};
+use banyan_domain::cards::{
+    CardId, CardKey, CardView as _, EXPIRING_STATES, Queue, abandoned_at, image_cutoff,
+};
 use banyan_domain::{AuditRecord, CommandName, EventSequence, PersonId, Timestamp, ViewFault};
 
 use super::records::Records;

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use std::iter;
 use std::sync::Arc;
 
-use banyan_domain::engine::rules as apply;
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::{Feature, rules as apply};
 use banyan_domain::{
     ApplyContext, Mutation, OverlayView, PersonData, PersonId, PersonVersion, Timestamp, View as _,
     ViewFault, expire,
@@ -383,7 +382,7 @@ pub(super) fn stage(changes: &mut Changes, mutation: &Mutation, record: Option<&
             provenance,
             units,
         } => {
-            let value = record::internal::encode_withdrawal(provenance);
+            let value = record::encode_withdrawal(provenance);
             changes.put(Family::Markers, &schema::withdrawal_key(*number), &value);
             stage_units(changes, units);
         }

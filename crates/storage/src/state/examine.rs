@@ -25,8 +25,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banyan_domain::indexes::Term;
-use banyan_domain::internal::Census;
-use banyan_domain::statistics::Fact;
+use banyan_domain::statistics::{Census, Fact};
 use banyan_domain::{
     CommandName, FeatureLevel, LifeStatus, Link, Locality, OverlayView, PersonId, PersonVersion,
     Pin, Residence, VersionNumber, View as _, ViewFault,

@@ -6,7 +6,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use banyan_domain::internal::Area;
+use banyan_domain::units::Area;
 use banyan_domain::{
     CalendarDate, FeatureLevel, Locality, Mutation, PersonId, PersonVersion, Place, ShortStay,
     StayId, Timestamp, View, ViewFault,

@@ -1,7 +1,8 @@
 //! Agencies' lists of customers. A listing that ends stays, so that subscribers who are behind get
 //! its events.
 
-use banyan_domain::internal::{EventLog, Feature};
+use banyan_domain::engine::Feature;
+use banyan_domain::sharing::EventLog;
 use banyan_domain::{
     Event, EventKind, EventSequence, Mutation, PersonId, Timestamp, View as _, ViewFault,
 };
@@ -49,7 +50,6 @@ impl<S: Records> StateView<S> {
     }
 
     /// A record's latest listing, which may have ended.
-    #[doc(hidden)]
     pub fn listing(
         &self,
         list: &FeedName,
@@ -59,7 +59,6 @@ impl<S: Records> StateView<S> {
     }
 
     /// Up to `limit` listings, including ended ones, in the order of their records from `from`.
-    #[doc(hidden)]
     pub fn listings(
         &self,
         list: &FeedName,
@@ -75,7 +74,6 @@ impl<S: Records> StateView<S> {
     }
 
     /// The lists that have any listing.
-    #[doc(hidden)]
     pub fn customer_lists(&self) -> Result<Vec<FeedName>, ViewFault> {
         let mut lists = Vec::new();
         loop {

@@ -11,9 +11,10 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{Area, office_locality};
+use banyan_domain::registers::office_locality;
 use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::sharing::drafts::{DraftKind, DraftVersion};
+use banyan_domain::units::Area;
 use banyan_domain::{
     AreaCode, AuditRecord, CommandName, Decision, Locality, Mutation, PersonId, VersionNumber,
     View, ViewFault,

@@ -14,7 +14,6 @@ use crate::fault::{DatabaseError, Fault};
 use crate::options::RECORD_PREFIX_BYTES;
 
 /// Where a [`Records::skip_scan`] continues.
-#[doc(hidden)]
 #[derive(Debug)]
 pub enum Step {
     Next,
@@ -49,7 +48,6 @@ pub trait Records {
     ) -> Result<(), ViewFault>;
 
     /// As [`Self::scan`], but `visit` can skip keys.
-    #[doc(hidden)]
     fn skip_scan(
         &self,
         family: Family,

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use banyan_domain::internal::Repair;
+use banyan_domain::legacy::Repair;
 use banyan_domain::{Mutation, OverlayView, PersonId, ViewFault};
 
 use super::batch::Changes;

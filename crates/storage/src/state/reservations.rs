@@ -10,7 +10,7 @@
 use std::ops::Range;
 
 use banyan_domain::cards::{CardId, CardKey, CardValue, CardView as _};
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_domain::residence::moves::MoveView as _;
 use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue, EntryKind};
 use banyan_domain::{Mutation, Timestamp, View as _, ViewFault};

@@ -40,8 +40,7 @@ use banyan_domain::{
     PersonVersion, Pin, PinBucket, PinPage, Position, Principal, ReformNumber, ShortStay, StayId,
     StoredOutcome, Timestamp, Units, VersionNumber, View, ViewFault,
 };
-use banyan_wire::record;
-use banyan_wire::record::internal::decode_reform_index;
+use banyan_wire::record::{self, decode_reform_index};
 use bytes::Bytes;
 
 use super::digest;

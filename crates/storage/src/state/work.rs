@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::{Feature, WorkEntry, WorkItem, affected_records, open_work};
+use banyan_domain::engine::Feature;
+use banyan_domain::registers::{WorkEntry, WorkItem, affected_records, open_work};
 use banyan_domain::{Features, Mutation, PersonId, View, ViewFault};
 
 use super::batch::Changes;

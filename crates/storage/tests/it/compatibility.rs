@@ -6,7 +6,7 @@ mod release;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use banyan_domain::internal::Repair;
+use banyan_domain::legacy::Repair;
 use banyan_domain::{FeatureLevel, Position, View as _};
 use banyan_storage::{
     EntryKind, FirstStart, Identity, StateEntry, StateView, Stores, UpgradeStep, codec, schema,

@@ -2,8 +2,7 @@
 
 use std::fs;
 
-use banyan_storage::Stores;
-use banyan_storage::internal::DraftChanges;
+use banyan_storage::{DraftChanges, Stores};
 use tempfile::tempdir;
 
 use crate::encryption::{close, contents, convert, encrypted, states};

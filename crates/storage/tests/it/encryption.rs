@@ -239,7 +239,7 @@ fn a_bad_copy_of_the_key_ring_is_rewritten_from_the_other_or_from_memory() {
     fs::remove_file(&copies[1]).unwrap();
     stores.repair_key_ring().unwrap();
     close(stores);
-    assert!(are_equal() && banyan_storage::internal::last_repair(root.path()).is_some());
+    assert!(are_equal() && banyan_storage::last_repair(root.path()).is_some());
     open_with(root.path(), &keyed).unwrap();
 }
 

@@ -1,6 +1,7 @@
 //! The index of domiciles and the counts of residents against the domain's reference model.
 
-use banyan_domain::internal::{Area, Census};
+use banyan_domain::statistics::Census;
+use banyan_domain::units::Area;
 use banyan_domain::{CalendarDate, MemoryView, View as _};
 use banyan_storage::ReadView;
 

@@ -3,13 +3,14 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banyan_domain::internal::Area;
+use banyan_domain::units::Area;
 use banyan_domain::{
     CalendarDate, Command, FeatureLevel, Features, Locality, PersonId, PersonName, Place,
     Timestamp, View as _, WardCode,
 };
-use banyan_storage::internal::guest_localities;
-use banyan_storage::{EntryKind, Guest, ReadView, StateEntry, StoreOptions, Stores, UpgradeStep};
+use banyan_storage::{
+    EntryKind, Guest, ReadView, StateEntry, StoreOptions, Stores, UpgradeStep, guest_localities,
+};
 
 use crate::fixture::{append, open, open_with, options, run};
 use crate::install::{install, transfer};

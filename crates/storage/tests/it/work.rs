@@ -3,14 +3,14 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use banyan_domain::internal::{Area, WorkQueue};
+use banyan_domain::registers::WorkQueue;
+use banyan_domain::units::Area;
 use banyan_domain::{
     AreaCode, Command, FeatureLevel, Numbering, Place, Principal, ProvinceCode, Role, Units,
     View as _, ViewFault, WardCode,
 };
-use banyan_storage::internal::WorkRange;
 use banyan_storage::schema::Family;
-use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
+use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep, WorkRange};
 
 use crate::memory::Memory;
 use crate::workload::Workload;

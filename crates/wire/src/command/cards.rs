@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use banyan_domain::cards::{
     CHIP_BYTES, CardCommand, CardGround, CardId, CardSettings, CardState, CardStep,
     EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, LeaseSigner, MatchResult, MatchingMode,
-    ReviewDecision, Serial, StatedExpiry,
+    ReviewDecision, Serial, SignerId, StatedExpiry,
 };
-use banyan_domain::internal::{SignerId, reasons};
+use banyan_domain::values::reasons;
 use banyan_domain::{BirthDate, CalendarDate, Command, Pin, ProvinceCode, Reason, VersionNumber};
 
 use super::Faults;
@@ -339,7 +339,7 @@ pub(super) fn read_settings(message: &v1::ConfigureCards) -> Result<Command, Fau
         let (least, most) = CHIP_BYTES.into_inner();
         gather.add("chip_bytes", reasons::BYTES_RANGE.with(&[&least, &most]));
     }
-    let most = banyan_domain::internal::RETENTION_DAYS_MAX;
+    let most = banyan_domain::cards::RETENTION_DAYS_MAX;
     if settings.image_retention_days > Some(most) {
         let reason = reasons::AT_MOST.with(&[&most]);
         gather.add("image_retention_days", reason);

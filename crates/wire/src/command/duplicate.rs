@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::reasons;
+use banyan_domain::values::reasons;
 use banyan_domain::{
     Command, Duplicate, DuplicateStep, PersonField, PersonRef, Pin, Text, VersionNumber,
 };

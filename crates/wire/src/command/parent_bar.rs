@@ -1,6 +1,6 @@
 //! Bars on a parent's access to a child's documents.
 
-use banyan_domain::internal::ParentBarCommand;
+use banyan_domain::registers::ParentBarCommand;
 use banyan_domain::{Command, PersonRef, Pin, Reason};
 
 use super::Faults;

@@ -1,7 +1,7 @@
 //! The log's encoding of a queued command. It is part of the envelope, which clients never send.
 
-use banyan_domain::internal::Fault;
 use banyan_domain::outbox::{Hold, Queued};
+use banyan_domain::values::Fault;
 use banyan_domain::{Command, PersonId, Timestamp};
 use bytes::Bytes;
 

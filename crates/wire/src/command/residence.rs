@@ -1,6 +1,6 @@
 //! Commands about where somebody lives.
 
-use banyan_domain::internal::reasons;
+use banyan_domain::values::reasons;
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, JoinHousehold, NewMember, NotifyStay,
     Pin, RegisterHousehold, RegisterStay, Relation, RelationToHead, ResidenceEnding, StayId,

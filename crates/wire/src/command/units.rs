@@ -1,7 +1,7 @@
 //! Reforms of administrative units, between the wire and the domain.
 
-use banyan_domain::internal::reasons;
 use banyan_domain::values::limits::{REFORM_GIVERS_MAX, REFORM_UNITS_MAX};
+use banyan_domain::values::reasons;
 use banyan_domain::{
     AreaCode, Command, CountryChange, CountryCode, CountryNumber, Reform, UnitChange, UnitName,
 };

@@ -1,6 +1,6 @@
 //! Commands about persons who have no record, or no known identity.
 
-use banyan_domain::internal::reasons;
+use banyan_domain::values::reasons;
 use banyan_domain::{
     BirthDate, Command, CountryCode, EndNamedMarriage, LinkEnding, NameForeigner, Pin,
     RecordUnidentifiedDeath, RelatedPerson, Sex, Text,

@@ -2,8 +2,8 @@
 
 use std::fmt::{Debug, Display};
 
-use banyan_domain::internal::FaultReason;
 use banyan_domain::law::policy::Denial;
+use banyan_domain::values::FaultReason;
 use banyan_domain::{EntryRef, Rejection, UnitFault};
 
 use super::Code;
@@ -34,7 +34,6 @@ impl Cause {
     }
 
     /// The cause of a reason, unless that is a plain text.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_reason(reason: &FaultReason) -> Option<Self> {
         let arguments = Vec::from_iter(reason.arguments().iter().map(|it| it as &dyn Display));

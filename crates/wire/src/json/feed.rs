@@ -90,7 +90,6 @@ impl FeedPage {
     }
 }
 
-#[doc(hidden)]
 #[derive(Serialize, JsonSchema)]
 pub struct Listing {
     listed: Option<String>,
@@ -107,7 +106,6 @@ impl Listing {
     }
 }
 
-#[doc(hidden)]
 #[derive(Serialize, JsonSchema)]
 pub struct Followers {
     followers: Vec<Follower>,

@@ -18,7 +18,6 @@ pub fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion
 
 impl v1::QueryPersonResponse {
     /// Removes the values under review, for a format that cannot mark them.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_doubted(mut self) -> Self {
         let is_sound = |name: &str| self.under_review.iter().all(|it| it != name);

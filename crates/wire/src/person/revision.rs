@@ -1,6 +1,6 @@
 //! What a version says about mistakes, in the form that the API and the store share.
 
-use banyan_domain::internal::{Amendment, Revision};
+use banyan_domain::mistakes::{Amendment, Revision};
 use banyan_domain::{Pin, VersionNumber};
 
 use super::{Faults, birth_date_to_wire, pin_to_wire, read_birth_date};

@@ -2,7 +2,7 @@
 
 use std::mem::swap;
 
-use banyan_domain::internal::{FaultReason, reasons};
+use banyan_domain::values::{FaultReason, reasons};
 use banyan_domain::{FIELDS, FieldInfo, FieldKind, PersonField};
 
 use super::slot;

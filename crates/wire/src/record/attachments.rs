@@ -1,7 +1,7 @@
 //! The stored form of scans.
 
-use banyan_domain::internal::Fault;
 use banyan_domain::registers::attachments::{Attachment, AttachmentId, Upload};
+use banyan_domain::values::Fault;
 use banyan_domain::{PersonId, Provenance, VersionNumber};
 use prost::Message as _;
 

@@ -2,9 +2,9 @@
 
 use banyan_domain::cards::{
     CaptureRef, CardCause, CardEvent, CardId, CardKey, CardState, CardValue, Checks, Enrolment,
-    Serial, SubjectId,
+    Serial, SignerId, SubjectId,
 };
-use banyan_domain::internal::{Fault, SignerId};
+use banyan_domain::values::Fault;
 use banyan_domain::{Timestamp, VersionNumber};
 use prost::Message as _;
 

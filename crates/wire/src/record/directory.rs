@@ -1,9 +1,9 @@
 //! The stored form of the directory.
 
-use banyan_domain::internal::Fault;
 use banyan_domain::sharing::directory::{
     Approval, Correction, DirectoryKey, DirectoryValue, EntryId, EntryVersion, Resolution,
 };
+use banyan_domain::values::Fault;
 use banyan_domain::{Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
 

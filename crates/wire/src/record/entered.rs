@@ -1,6 +1,7 @@
 //! The entered family facts of a stored version.
 
-use banyan_domain::internal::{Entered, Fault, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::civil::{Entered, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::values::Fault;
 use banyan_domain::{FIELDS, PersonId, RelationshipRole, Text, VersionNumber};
 
 use crate::gather::Gather;

@@ -5,7 +5,6 @@ pub use crate::internal_v1::succession::Prints;
 pub use crate::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredSubscription, StoredTopic, Succession, TopicMessage,
 };
-#[doc(hidden)]
 pub use crate::internal_v1::{ListingEnd, StoredListing};
 
 /// How many messages a topic keeps. It is part of the stored format.

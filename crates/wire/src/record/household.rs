@@ -1,6 +1,6 @@
 //! Versions of households, and what a person's version says of them.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     HouseholdId, HouseholdVersion, Member, PersonId, Relation, RelationToHead, Residence,
     ResidenceEnding, Text, Timestamp, VersionNumber,

@@ -1,6 +1,6 @@
 //! Links of a stored version.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     FindingCode, Link, LinkEnd, LinkEnding, PersonId, Pin, RelationshipRole, VersionNumber,
 };

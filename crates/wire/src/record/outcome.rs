@@ -1,7 +1,7 @@
 //! What is kept under an idempotency key, as bytes.
 
 use banyan_domain::cards::{CardId, CardState, MadeCard, Serial};
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     AuthorisedScope, Fingerprint, MadeStay, PersonId, Position, ReformNumber, StayId,
     StoredOutcome, Timestamp, Verdict, VersionNumber,

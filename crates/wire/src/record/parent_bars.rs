@@ -1,7 +1,7 @@
 //! The stored form of the bars on a child's documents.
 
 use banyan_domain::PersonId;
-use banyan_domain::internal::ParentBar;
+use banyan_domain::registers::ParentBar;
 use prost::Message as _;
 
 use super::attachments::{read_decision, stored_decision};

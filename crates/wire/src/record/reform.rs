@@ -1,6 +1,6 @@
 //! Reforms of administrative units, as bytes.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{Provenance, ReformNumber, ReformRecord};
 use prost::Message;
 

@@ -1,13 +1,13 @@
 //! Rejections as they are stored: the number of the public code and its parameters, never text.
 
 use banyan_domain::cards::{CardRule, CardState};
-use banyan_domain::internal::Fault;
 use banyan_domain::law::policy::Denial;
 use banyan_domain::law::{Item, Rule};
 use banyan_domain::outbox::Hold;
 use banyan_domain::registers::attachments::AttachmentRule;
 use banyan_domain::residence::moves::MoveRule;
 use banyan_domain::sharing::directory::DirectoryRule;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     AreaCode, CommandName, Contradiction, DeathKind, DocumentKind, EntryRef, LegalBasis,
     MergeObstacle, PersonId, PlaceProblem, ReformNumber, Rejection, RevertRule, UnitFault,

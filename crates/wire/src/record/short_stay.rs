@@ -1,6 +1,6 @@
 //! Short stays, as bytes, and for whoever may see them.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_domain::{PersonId, ShortStay, StayId, VersionNumber};
 use prost::Message;
 

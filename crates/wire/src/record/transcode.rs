@@ -126,7 +126,6 @@ impl<'a> VersionParts<'a> {
 
     /// `Some` if an office reads this version as it is stored, on any day: it has no legal
     /// representative, guardianship or ended marriage.
-    #[doc(hidden)]
     #[must_use]
     pub fn reads_as_stored(&self) -> Option<()> {
         let [None] = pick(self.data, [PersonField::LegalRepresentative as u32 + 1])? else {

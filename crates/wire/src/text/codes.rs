@@ -1,7 +1,7 @@
 //! Ethnic groups and religions: their codes, names and usual spellings.
 
 use super::{is_digits, is_one_of, same_words};
-use banyan_domain::internal::{FaultReason, reasons};
+use banyan_domain::values::{FaultReason, reasons};
 
 /// Names for consecutive two-digit codes. Codes without a name are still valid.
 #[derive(Debug)]

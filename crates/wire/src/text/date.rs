@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use banyan_domain::BirthDate;
-use banyan_domain::internal::{FaultReason, reasons};
+use banyan_domain::values::{FaultReason, reasons};
 
 use crate::person::birth_date_to_wire;
 use crate::v1;

@@ -2,7 +2,7 @@
 
 use super::{is_one_of, same_words};
 use crate::v1;
-use banyan_domain::internal::{FaultReason, reasons};
+use banyan_domain::values::{FaultReason, reasons};
 
 /// Sexes and their protocol numbers.
 pub const SEXES: [(&str, i32); 3] = [

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_wire::errors::{Code, Kind, from_status, status, to_status};
 use banyan_wire::v1::ErrorDetail;
 

@@ -5,7 +5,7 @@ mod records;
 mod residence;
 mod units;
 
-use banyan_domain::internal::{Entered, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::civil::{Entered, LaterSpouse, Listed, Remarriage, Words};
 use banyan_domain::{
     AbsenceCase, Actor, AllotPin, AnnulDeath, AreaCode, BirthDate, BloodGroup, CalendarDate, Cmnd,
     Command, CommandHead, CommandName, Contact, CorrectPerson, CountryCode, Death, DeathKind,

@@ -2,7 +2,7 @@
 
 use banyan_operator::backup::{Created, Participants, run_job};
 use banyan_wire::backup::RestoredState;
-use banyan_wire::internal::succession::describe;
+use banyan_wire::succession::describe;
 use banyan_wire::v1::RunBackupRequest;
 use clap::Args;
 use indicatif::HumanBytes;

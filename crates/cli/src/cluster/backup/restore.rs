@@ -2,7 +2,7 @@
 
 use banyan_operator::backup::execute;
 use banyan_wire::backup::{Action, RestoreOptions, Restored, Until};
-use banyan_wire::internal::succession;
+use banyan_wire::succession;
 use clap::Args;
 
 use super::Access;

@@ -9,7 +9,7 @@ use banyan_drill::rehearsal;
 use banyan_drill::rehearsal::plan::{Plan, PlanError, Strike};
 use banyan_drill::reports::drill_report::DrillReport;
 use banyan_operator::cluster::LocalCluster;
-use banyan_wire::internal::forecast::{effect, loss_json};
+use banyan_wire::forecast::{effect, loss_json};
 use banyan_wire::v1::{Certainty, ClusterService, Loss, Stop};
 use schemars::JsonSchema;
 use serde::Serialize;

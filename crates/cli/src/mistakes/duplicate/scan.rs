@@ -2,8 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use banyan_reports::duplicates::{self, Records};
-use banyan_reports::internal::add_page;
+use banyan_reports::duplicates::{self, Records, add_page};
 use banyan_wire::json::AsOf;
 use banyan_wire::v1;
 use clap::Args;

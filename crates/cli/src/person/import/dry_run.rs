@@ -4,11 +4,10 @@
 use std::time::Instant;
 
 use banyan_client::{CallError, new_key};
-use banyan_domain::internal::{RowDoubt, RowKey};
+use banyan_domain::person::{RowDoubt, RowKey};
 use banyan_import::pipeline::{self, ImportError, Progress, Reject, importable};
-use banyan_wire::internal::{doubt_to_wire, row_of};
 use banyan_wire::json::AsOf;
-use banyan_wire::v1;
+use banyan_wire::{doubt_to_wire, row_of, v1};
 
 use super::destination::Destination;
 use super::rows::{Rows, unreadable};

@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::io::{self, BufRead as _};
 
-use banyan_domain::internal::FaultReason;
+use banyan_domain::values::FaultReason;
 use banyan_import::forms::{self, Collection, Format, Reader, Row, Settings};
 
-use banyan_import::internal::{List, Rivals};
+use banyan_import::forms::{List, Rivals};
 
 use super::{Import, Input};
 use crate::shell::exit::Exit;

@@ -2,7 +2,7 @@
 
 use banyan_client::{CallError, Submission, SubmitOptions, new_key};
 use banyan_domain::ImportId;
-use banyan_import::internal::{UndoState, UndoStep};
+use banyan_import::{UndoState, UndoStep};
 use banyan_wire::v1;
 use schemars::JsonSchema;
 use serde::Serialize;

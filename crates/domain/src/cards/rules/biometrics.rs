@@ -7,8 +7,8 @@ use crate::cards::{
     CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
     MatchingField, MatchingMode, MissingReason, ReviewDecision, SubjectId, is_small_child,
 };
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::Feature;
 use crate::{PersonVersion, Principal, Timestamp, View, ViewFault};
 
 /// A file with this many findings takes no further capture or holder check.

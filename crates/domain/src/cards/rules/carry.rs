@@ -2,10 +2,11 @@
 
 mod imports;
 
+use crate::cards::signer::revoked_signers;
 use crate::cards::{
     Card, CardCause, CardCommand, CardSettings, CardState, CardStep, CardView as _,
 };
-use crate::internal::{Tables, revoked_signers};
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::{Read, Restriction, by_restore, carried_reason};
 use crate::{Command, CommandName, Timestamp, VersionNumber};
 use imports::Imports;

@@ -4,9 +4,12 @@
 //! in the same batch as the change.
 
 use super::writer::Writer;
+use crate::cards::retention::have_images_expired;
+use crate::cards::signer::has_revoked_signer;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::{Feature, card_residence, has_revoked_signer, have_images_expired};
+use crate::person::state::reading::card_residence;
 use crate::registers::rules::Changed;
 use crate::{
     CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber, View,

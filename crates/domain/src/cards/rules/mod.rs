@@ -14,15 +14,17 @@ use writer::Writer;
 
 pub(crate) use register::Cards;
 
+use crate::cards::signer::{has_revoked_signer, revoked_signers};
 use crate::cards::{
     Approval, Calendar, Card, CardCommand, CardGround, CardId, CardKey, CardRule, CardSettings,
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
     is_small_child,
 };
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::internal::{Feature, card_residence, has_revoked_signer, revoked_signers};
 use crate::law::policy::Resource;
+use crate::person::state::reading::card_residence;
 use crate::{
     Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
     Timestamp, VersionNumber, View, ViewFault,
@@ -408,7 +410,7 @@ pub(crate) fn configure<V: View>(work: &Work<'_, V>, settings: &CardSettings) ->
         writer.put(CardKey::ChipBytes, CardValue::Number(bytes.into()));
     }
     if let Some(days) = settings.image_retention_days {
-        let expired = crate::internal::image_cutoff(work.view)?
+        let expired = crate::cards::retention::image_cutoff(work.view)?
             .get()
             .unsigned_abs();
         writer.put(CardKey::ImagesExpired, CardValue::Number(expired));

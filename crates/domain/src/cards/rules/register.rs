@@ -3,7 +3,7 @@
 use super::{carry, effects, open_work};
 use crate::cards::{CardValue, CardView as _};
 use crate::engine::rules::work::Work;
-use crate::internal::Tables;
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::open_work::WorkEntry;
 use crate::registers::rules::{Changed, Effects, Expect, Read, Register, Restriction};
 use crate::sharing::directory::DirectoryKey;

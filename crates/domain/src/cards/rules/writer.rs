@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::cards::signer::card_queue_keys;
 use crate::cards::{
     Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard,
 };
 use crate::engine::rules::work::Work;
-use crate::internal::card_queue_keys;
 use crate::{Mutation, VersionNumber, View, ViewFault};
 
 /// Collects the card mutations of one command.

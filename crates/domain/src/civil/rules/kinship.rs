@@ -1,8 +1,8 @@
 //! How two persons are related. Marriage, adoption and conflicts of interest all ask here.
 
 use super::naming::names_agree;
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::Feature;
 use crate::{
     HouseholdVersion, Link, PersonId, PersonVersion, RelatedPerson, Relation, RelationToHead,
     RelationshipRole as Role, View, ViewFault,

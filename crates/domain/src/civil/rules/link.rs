@@ -9,10 +9,10 @@ use crate::civil::link::{Link, LinkEnd, LinkEnding, RelationshipKind, Relationsh
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{EndLink, LinkPersons, RegisterBirth};
 use crate::engine::event::EventKind;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::{View, ViewFault};
-use crate::internal::Feature;
 use crate::law::Rule;
 use crate::law::policy::Resource;
 use crate::legacy;

@@ -1,7 +1,7 @@
 //! How one record names another person.
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::Feature;
 use crate::{PersonData, PersonName, PersonVersion, RelatedPerson, Sex, View, ViewFault};
 
 /// The item for a father or a mother. None for a parent who is on record as neither: the link alone tells of that one.

@@ -138,7 +138,7 @@ pub(crate) fn end_marriage<V: View>(work: &Work<'_, V>, command: &EndNamedMarria
             earlier = Some(version);
             break;
         }
-        married = crate::internal::Standing::of(version, &versions).date();
+        married = crate::mistakes::revision::Standing::of(version, &versions).date();
     }
     let rules = [
         (

@@ -1,15 +1,16 @@
 //! The actor, office, legal basis and source document of a change.
 
 use crate::CommandName;
-use crate::internal::{FaultReason, reasons};
 use crate::units::Units;
 use crate::values::codes::{DeathKind, coded};
 use crate::values::date::CalendarDate;
+use crate::values::faults::FaultReason;
 use crate::values::ids::{NodeId, PersonId, Position, Timestamp};
 use crate::values::limits::{
     DOCUMENT_NUMBER_CHARS_MAX, OFFICE_CHARS_MAX, PRINCIPAL_CHARS_MAX, REASON_CHARS_MAX,
 };
 use crate::values::places::AreaCode;
+use crate::values::reasons;
 use crate::values::text::{AsciiCode, Text};
 
 /// Name under which somebody authenticated, for instance `registrar@nghe-an`. From the certificate, never from a request.

@@ -37,9 +37,9 @@ use crate::engine::command::outcome::{Accepted, AuthorisedScope, Outcome, Stored
 use crate::engine::command::provenance::{DocumentKind, FormKey};
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Command, Envelope};
+use crate::engine::gates::Feature;
 use crate::engine::state::transition::{Mutation, Transition};
 use crate::engine::state::view::{Opening, View, ViewFault};
-use crate::internal::Feature;
 use crate::legacy::migration;
 use crate::mistakes::rules::{annulment, duplicate, reversal, void};
 use crate::outbox::Hold;

@@ -13,8 +13,8 @@ use crate::engine::command::outcome::{
     Accepted, AuthorisedScope, MadeVersion, Outcome, StoredOutcome, Verdict,
 };
 use crate::engine::command::rejection::Rejection;
+use crate::engine::gates::Feature;
 use crate::engine::state::view::{View, ViewFault};
-use crate::internal::Feature;
 use crate::law::policy::Resource;
 use crate::mistakes::rules::annulment;
 use crate::person::rules::findings;

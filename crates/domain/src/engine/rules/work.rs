@@ -9,11 +9,13 @@ use crate::engine::command::provenance::{DocumentKind, FormKey, Provenance, Role
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Command, Envelope};
 use crate::engine::features::Features;
+use crate::engine::gates::Feature;
 use crate::engine::state::view::{Counters, View, ViewFault};
 use crate::indexes::Term;
-use crate::internal::{Feature, Revision, document_key};
+use crate::indexes::book::document_key;
 use crate::law::ItemList;
 use crate::law::policy::{Action, Denial, Fields, Resource, decide, decide_with};
+use crate::mistakes::revision::Revision;
 use crate::outbox::Queued;
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::Pin;

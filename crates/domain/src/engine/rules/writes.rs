@@ -3,11 +3,12 @@
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::work::Work;
+use crate::engine::gates::Feature;
 use crate::indexes::rules::Indexer;
-use crate::internal::{Census, Feature};
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;
 use crate::statistics::rules::Deltas;
+use crate::statistics::state::census::Census;
 use crate::{
     Counters, Event, EventKind, EventSequence, Features, Locality, Mutation, NameKey, PersonId,
     PersonVersion, Task, VersionNumber, View, ViewFault,

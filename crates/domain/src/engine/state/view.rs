@@ -182,7 +182,6 @@ pub trait View {
     ///
     /// # Errors
     /// The state could not be read.
-    #[doc(hidden)]
     fn household_at(
         &self,
         household: HouseholdId,
@@ -199,7 +198,6 @@ pub trait View {
     ///
     /// # Errors
     /// The state could not be read.
-    #[doc(hidden)]
     fn stays_of(&self, person: PersonId) -> Result<Vec<ShortStay>, ViewFault>;
 
     /// The person to whom a number was ever given, even if it was cancelled since.

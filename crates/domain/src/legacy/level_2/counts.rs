@@ -1,6 +1,6 @@
 //! The counts of feature levels 2 and 3, which take versions in their order of entry.
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::statistics::counts::locality;
 use crate::statistics::{Cell, Census, Fact, Movement};
 use crate::{BirthDate, CalendarDate, FeatureLevel, LifeStatus, Locality, PersonVersion};

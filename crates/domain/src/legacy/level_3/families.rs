@@ -4,9 +4,9 @@ mod relatives;
 
 use crate::civil::rules::families::{At, Family, dates, is_changed};
 use crate::civil::rules::reciprocal_links::differs;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::{Change, Staged};
 use crate::engine::rules::work::Work;
-use crate::internal::Feature;
 use crate::values::address::streets_agree;
 use crate::{HouseholdId, PersonId, PersonVersion, Place, View, ViewFault};
 

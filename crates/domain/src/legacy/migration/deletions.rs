@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::{commit, envelope, migrated, work};
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::sharing::drafts::{DraftKind, DraftView as _};
 use crate::sharing::rules::drafts::repeat_deletion;
 use crate::{Envelope, Mutation, OverlayView, PersonId, Position, View, ViewFault};

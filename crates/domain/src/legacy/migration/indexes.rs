@@ -2,10 +2,13 @@
 
 use std::ops::Range;
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::history;
 use crate::indexes::SearchKey;
+use crate::indexes::book::document_key;
 use crate::indexes::rules::Indexer;
-use crate::internal::{Feature, all_data, document_key, search_entries};
+use crate::indexes::search::search_entries;
+use crate::person::timeline::all_data;
 use crate::{Mutation, PersonId, View, ViewFault};
 
 /// Migrates a range of records. The result must be applied before any new version of them.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::history;
-use crate::internal::Feature;
 use crate::values::codes::coded;
 use crate::{FeatureLevel, PersonId, PersonVersion, View, ViewFault};
 

@@ -6,13 +6,14 @@ use std::ops::Range;
 use super::{Repair, commit, envelope, migrated, work};
 use crate::cards::CardView as _;
 use crate::civil::rules::families;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::history;
 use crate::indexes::rules::Indexer;
-use crate::internal::{Census, Feature};
 use crate::person::rules::{dated_change, findings};
 use crate::person::timeline::{Item, Span, Value};
 use crate::statistics::rules::Deltas;
+use crate::statistics::state::census::Census;
 use crate::{
     EventKind, FeatureLevel, Locality, Mutation, OverlayView, PersonId, PersonVersion, Position,
     View, ViewFault,

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::merged_links;
 use crate::civil::rules::{families, naming};
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::Feature;
 use crate::person::rules::correction;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;

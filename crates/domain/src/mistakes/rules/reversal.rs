@@ -15,9 +15,10 @@ mod residence;
 
 pub(crate) use parting::part;
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work, history};
-use crate::internal::{Amendment, EventEffect, Feature, Standing};
+use crate::mistakes::revision::{Amendment, EventEffect, Standing};
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, Duplicate, DuplicateStep, EntryRef, Envelope,
@@ -333,7 +334,7 @@ pub(crate) fn delegate<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, 
     }))
 }
 
-/// Sets the [`Revision`](crate::internal::Revision) of each version that a command makes.
+/// Sets the [`Revision`](crate::mistakes::revision::Revision) of each version that a command makes.
 pub(crate) fn mark<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result<(), ViewFault> {
     if !work.has(Feature::Reversals) {
         return Ok(());

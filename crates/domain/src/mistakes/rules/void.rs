@@ -1,10 +1,11 @@
 //! Voids a registration that was made in error. One officer asks, and another one decides.
 
 use crate::civil::rules::reciprocal_links::{Others, half_of};
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work, history};
 use crate::indexes::Term;
-use crate::internal::{Feature, has_request_outside_undo};
+use crate::mistakes::state::void_request::has_request_outside_undo;
 use crate::person::rules::{earlier_record, findings};
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;

@@ -16,7 +16,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::internal::{Feature, as_entered};
+use crate::civil::entered::as_entered;
+use crate::engine::gates::Feature;
 use crate::person::timeline::Item;
 use crate::values::codes::coded;
 use crate::{

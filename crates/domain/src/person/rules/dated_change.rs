@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::Feature;
 use crate::person::timeline::Item;
 use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, View, ViewFault};
 

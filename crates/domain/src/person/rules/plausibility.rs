@@ -1,7 +1,7 @@
 //! Findings for facts that are accepted but unlikely to be true (feature level 2).
 
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::Feature;
 use crate::values::legacy_font::is_legacy_font;
 use crate::{
     BirthDate, CalendarDate, Finding, FindingCode, PersonVersion, RelationshipRole, Sex, View,

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use crate::RelationshipRole::{AdoptiveParent, ClosedRecord, Guardian, Parent, Spouse};
 use crate::civil::entered::{Words, as_entered, household_number};
-use crate::internal::{Feature, Standing};
+use crate::engine::gates::Feature;
+use crate::mistakes::revision::Standing;
 use crate::person::valid_time::true_on;
 use crate::{
     CalendarDate, CommandName, HouseholdId, HouseholdVersion, Link, Member, PersonId,

@@ -9,7 +9,7 @@ mod marriage;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::sharing::drafts::DraftView as _;
 use crate::{
     CalendarDate, FIELDS, FindingCode, Link, LinkEnd, MaritalStatus, PersonData, PersonField,

@@ -6,8 +6,8 @@
 use std::fmt;
 
 use super::Attachment;
-use crate::internal::FaultReason;
 use crate::values::codes::coded;
+use crate::values::faults::FaultReason;
 use crate::{PersonId, Timestamp, VersionNumber};
 
 const USABLE_HOURS: u32 = 24;

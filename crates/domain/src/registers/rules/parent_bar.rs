@@ -6,9 +6,11 @@ pub(crate) use register::ParentBars;
 
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::internal::{ParentBar, ParentBarCommand, RESTORE_PRINCIPAL, parent_bars};
-use crate::registers::parent_access::{holding, stored_bars};
+use crate::registers::parent_access::{
+    ParentBar, ParentBarCommand, holding, parent_bars, stored_bars,
+};
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue};
+use crate::sharing::drafts::deletion::RESTORE_PRINCIPAL;
 use crate::sharing::rules::directory::enabled;
 use crate::{Accepted, Mutation, PersonVersion, Rejection, RelationshipRole as Tie, View};
 

@@ -176,7 +176,6 @@ pub struct EntryVersion {
     pub sponsor: Option<Principal>,
     /// The officer who last granted or widened a purpose through this entry. Not part of the stable
     /// API.
-    #[doc(hidden)]
     pub grantor: Option<Principal>,
 }
 

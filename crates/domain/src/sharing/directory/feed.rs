@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::internal::{FaultReason, reasons};
+use crate::values::faults::FaultReason;
+use crate::values::reasons;
 use crate::{AreaCode, EventKind};
 
 /// A purpose's access to the change feed. It is separate from queries, because a feed names persons
@@ -31,7 +32,6 @@ impl EventKind {
     }
 
     /// The kinds that a purpose can include.
-    #[doc(hidden)]
     pub fn grantable() -> impl Iterator<Item = Self> {
         Self::ALL.iter().copied().filter(|it| it.makes_version())
     }

@@ -68,7 +68,6 @@ impl EntryVersion {
     }
 
     /// Whether this account needs approval before it can use a purpose of its organisation.
-    #[doc(hidden)]
     pub fn awaits_approval(
         &self,
         view: &impl DirectoryView,

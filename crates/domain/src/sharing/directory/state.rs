@@ -84,7 +84,7 @@ pub enum DirectoryValue {
     /// The scans of a record, oldest first.
     Attachments(Vec<AttachmentId>),
     /// The bars of a record, oldest first.
-    ParentBars(Vec<crate::internal::ParentBar>),
+    ParentBars(Vec<crate::registers::parent_access::ParentBar>),
     /// The receipt of a queued command.
     Receipt(Box<Receipt>),
 }

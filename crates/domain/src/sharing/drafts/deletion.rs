@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::{DraftKind, DraftVersion, DraftView as _};
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{PersonId, PersonVersion, Principal, VersionNumber, View, ViewFault};
 
 /// The author of the commands that a restore repeats.

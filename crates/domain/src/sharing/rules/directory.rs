@@ -1,9 +1,9 @@
 //! Changes to organisations, officers and purposes, and approvals of searches.
 
 use super::two_officers;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::internal::Feature;
 use crate::law::policy::Resource;
 use crate::sharing::directory::{
     ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue,

@@ -6,12 +6,13 @@ mod register;
 pub(crate) use register::Drafts;
 
 use super::directory::enabled;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::internal::{Feature, is_deleted_for};
 use crate::law::policy::Resource;
 use crate::person::rules::allotment::{allot_in, bucket_of};
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _};
+use crate::sharing::drafts::deletion::is_deleted_for;
 use crate::sharing::drafts::{
     Draft, DraftKind, DraftVersion, DraftView as _, ReservePin, record_of_alias,
 };

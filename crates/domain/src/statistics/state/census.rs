@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::movements;
 use crate::cards::Card;
+use crate::engine::gates::Feature;
 use crate::indexes::Measure;
-use crate::internal::Feature;
 use crate::legacy::level_2::counts;
 use crate::statistics::{Cell, Fact};
 use crate::{Domicile, FeatureLevel, Features, Locality, PersonId, PersonVersion, View, ViewFault};

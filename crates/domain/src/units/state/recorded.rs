@@ -1,6 +1,6 @@
 //! When a place entered a record. A place stores no date, so the history supplies it.
 
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::units::{NamedPlace, UnitsOn, may_be_unsettled_in};
 use crate::{
     AreaCode, CalendarDate, CommandName, FieldValue, Locality, PersonField, PersonId,

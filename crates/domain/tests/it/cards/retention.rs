@@ -1,6 +1,6 @@
 //! The retention of the images of rejected and withdrawn applications.
 
-use banyan_domain::internal::have_images_expired;
+use banyan_domain::cards::have_images_expired;
 
 use super::*;
 

@@ -1,6 +1,7 @@
 //! The signers of cards, and their revocation.
 
-use banyan_domain::internal::{SignerId, card_queue_keys, restrictions};
+use banyan_domain::cards::{SignerId, card_queue_keys};
+use banyan_domain::registers::restrictions;
 
 use super::*;
 

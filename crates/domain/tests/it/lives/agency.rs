@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::Coverage;
 use banyan_domain::law::policy::is_at_home;
+use banyan_domain::sharing::Coverage;
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{
     AreaCode, CalendarDate, EventKind, MemoryView, PersonId, PersonVersion, Pin, RelationshipRole,

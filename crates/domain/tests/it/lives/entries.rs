@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::RelationshipRole::{self, AdoptiveParent, Parent, Spouse};
 use banyan_domain::cards::{CardId, CardState, CardStep};
-use banyan_domain::internal::Standing;
+use banyan_domain::mistakes::Standing;
 use banyan_domain::{
     CalendarDate, Command, CommandName, CorrectPerson, DuplicateStep, FindingCode, LinkEnding,
     MemoryView, PersonId, PersonName, PersonVersion, RelatedPerson, Relation, TaskKind,

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{
-    DoubtCause, Notice, Step, Subscriber, area_differs, edition_of, list_of_edition, read,
-};
+use banyan_domain::person::{DoubtCause, read};
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::sharing::{Notice, Step, Subscriber};
+use banyan_domain::units::{area_differs, edition_of, list_of_edition};
 use banyan_domain::{CalendarDate, MemoryView, PersonVersion, View as _, differing};
 
 use super::Verdict;

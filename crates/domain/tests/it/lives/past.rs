@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::RelationshipRole::{Parent, Spouse};
-use banyan_domain::internal::Past;
+use banyan_domain::person::Past;
 use banyan_domain::{CalendarDate, MemoryView, Relation, Timestamp, differing};
 
 use super::Verdict;

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::{Census, Past};
-use banyan_domain::statistics::{Cell, Scope};
+use banyan_domain::person::Past;
+use banyan_domain::statistics::{Cell, Census, Scope};
 use banyan_domain::{
     CalendarDate, CommandName, EntryRef, FeatureLevel, Rejection, Reversal, RevertRule, Timestamp,
 };

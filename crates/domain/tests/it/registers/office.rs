@@ -6,11 +6,11 @@ use banyan_domain::cards::{
     BiometricFinding, CaptureRef, CardCommand, CardId, CardStep, ExistingCard, FindingKind,
     MatchResult, ReviewDecision,
 };
-use banyan_domain::internal::{
-    WorkEntry, WorkQueue, affected_records, open_work, verify_registers,
-};
 use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
+};
+use banyan_domain::registers::{
+    WorkEntry, WorkQueue, affected_records, open_work, verify_registers,
 };
 use banyan_domain::sharing::directory::{CorrectionCommand, CorrectionStep, EntryId};
 use banyan_domain::sharing::drafts::{Draft, DraftKind};

@@ -1,6 +1,6 @@
 //! Who has a parent's access to a child's documents, through the events of a family.
 
-use banyan_domain::internal::has_parental_access;
+use banyan_domain::registers::has_parental_access;
 use banyan_domain::{CalendarDate, FeatureLevel};
 
 use super::{office::Office, restore, result};

@@ -7,8 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::internal::Census;
-use banyan_domain::statistics::{Cell, Period, RowKey, Scope};
+use banyan_domain::statistics::{Cell, Census, Period, RowKey, Scope};
 use banyan_domain::{
     CalendarDate, Domicile, Locality, MemoryView, PersonId, View as _, WardCode, true_on,
 };

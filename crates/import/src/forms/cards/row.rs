@@ -1,6 +1,6 @@
 //! Turns the cells of a row into the step that imports its card.
 
-use banyan_domain::internal::{Fault, FaultReason};
+use banyan_domain::values::{Fault, FaultReason};
 use banyan_domain::{CalendarDate, Pin};
 use banyan_wire::person::{birth_date_from_wire, date_from_wire, name_from_wire};
 use banyan_wire::v1::{self, CardState};

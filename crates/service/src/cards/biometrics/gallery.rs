@@ -4,9 +4,8 @@
 use banyan_abis_client::{Client, Error, Evidence, Kind, Sample};
 use banyan_domain::cards::{
     Capture, CaptureRef, Card, CardId, CardKey, CardView as _, EnrolmentProgress, ImagePosition,
-    MatchingMode, SubjectId,
+    MatchingMode, SubjectId, have_images_expired,
 };
-use banyan_domain::internal::have_images_expired;
 use banyan_domain::{PersonId, PersonVersion, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::cards::{given, object_name};

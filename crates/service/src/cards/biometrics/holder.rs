@@ -3,7 +3,7 @@
 use banyan_domain::cards::{
     Card, CardRule, CardState, CardStep, CardView as _, FindingKind, Serial,
 };
-use banyan_domain::internal::reasons;
+use banyan_domain::values::reasons;
 use banyan_domain::{Command, Office, Pin, Reason, Rejection, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::v1;

@@ -2,8 +2,9 @@
 
 use banyan_domain::cards::{
     BiometricFinding, Card, CardCommand, CardStep, CardView as _, FindingKind, MatchResult,
+    have_images_expired,
 };
-use banyan_domain::internal::{Feature, have_images_expired};
+use banyan_domain::engine::Feature;
 use banyan_domain::{Command, View as _, ViewFault};
 use banyan_storage::ReadView;
 

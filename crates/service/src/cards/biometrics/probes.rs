@@ -6,7 +6,7 @@ use banyan_abis_client::{Kind, Sample};
 use banyan_card::{image, internal as decoder};
 use banyan_domain::PersonId;
 use banyan_domain::cards::{CardView as _, ImagePosition};
-use banyan_domain::internal::{Fault, FaultReason, reasons};
+use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_wire::cards::IMAGE_BYTES_PER_CALL;
 use banyan_wire::v1::{self, ErrorDetail};
 

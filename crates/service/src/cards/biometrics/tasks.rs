@@ -5,7 +5,7 @@ use std::time::Duration;
 use banyan_domain::Position;
 use banyan_domain::cards::{BiometricFinding, Card, CardView as _};
 use banyan_wire::cards::finding_to_wire;
-use banyan_wire::internal::biometric_finding;
+use banyan_wire::cards::read_finding;
 use banyan_wire::internal_v1::card_task::Kind;
 use banyan_wire::internal_v1::{CardTaskResult, MatcherTask};
 use banyan_wire::v1;
@@ -30,7 +30,12 @@ pub(super) async fn enrol(gallery: Gallery<'_>, number: u64) -> Result<()> {
 /// Checks a file's latest capture.
 pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<BiometricFinding>> {
     let result = on_follower(gallery, Kind::Screen, card.checks.enrolment).await;
-    match result.and_then(|it| it.findings.iter().map(biometric_finding).collect()) {
+    match result.and_then(|it| {
+        it.findings
+            .iter()
+            .map(|finding| read_finding(finding).ok())
+            .collect()
+    }) {
         Some(findings) => Ok(findings),
         None => Box::pin(screening::screen(gallery, card)).await,
     }

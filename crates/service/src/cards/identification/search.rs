@@ -3,7 +3,7 @@
 use std::sync::PoisonError;
 
 use banyan_domain::cards::Hash;
-use banyan_domain::internal::read;
+use banyan_domain::person::read;
 use banyan_domain::sharing::directory::{Approval, ApprovalCommand};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{IdempotencyKey, PersonId, Principal, Text, Timestamp, View as _};

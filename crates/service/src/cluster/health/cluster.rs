@@ -8,7 +8,7 @@ use std::time::Duration;
 use banyan_consensus::{MemberStatus, Role, Status};
 use banyan_domain::NodeId;
 use banyan_domain::cards::{CardView as _, MatchingMode};
-use banyan_wire::internal::forecast::subject;
+use banyan_wire::forecast::subject;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, Verdict};
 use tokio::time::Instant;
 

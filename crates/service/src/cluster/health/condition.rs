@@ -1,7 +1,7 @@
 //! The conditions that a node can report, made from the table in `banyan_wire`.
 
 use banyan_consensus::Role;
-use banyan_wire::internal::conditions::severity;
+use banyan_wire::conditions::severity;
 use banyan_wire::v1;
 
 /// What a node cannot do while a condition holds.

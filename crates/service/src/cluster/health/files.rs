@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use banyan_backup::internal::LOSS_REPORT;
+use banyan_backup::LOSS_REPORT;
 use banyan_objects::Keys;
-use banyan_storage::internal::last_repair;
+use banyan_storage::last_repair;
 use banyan_topology::Topology;
 use banyan_wire::v1::SharedKey;
 use tokio::time::timeout;

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use banyan_domain::NodeId;
 use banyan_topology::SurvivalGoal;
-use banyan_wire::internal::forecast::effect;
+use banyan_wire::forecast::effect;
 use banyan_wire::v1::{
     Certainty, ClusterService, Evidence, Forecast, LinkProbe, Loss, Probe, ProbeState, Stop,
     Verdict,

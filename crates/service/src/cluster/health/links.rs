@@ -6,11 +6,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::internal::LinkFault;
+use banyan_consensus::network::LinkFault;
 use banyan_consensus::{Member, OFFSET_MAX, Role, Status};
 use banyan_domain::NodeId;
 use banyan_storage::Fault;
-use banyan_wire::internal::conditions::severity;
+use banyan_wire::conditions::severity;
 use banyan_wire::internal_v1::{ExchangeReply, ExchangeRequest, NodeReport};
 use banyan_wire::v1::{Evidence, LinkProbe};
 use bytes::Bytes;

@@ -15,5 +15,7 @@ pub(crate) mod substitutes;
 pub use assess::Waivers;
 pub use condition::{Blocks, Check, Condition, Health};
 pub(crate) use evidence::Findings;
+pub use files::{Files, RESTART_CHECK};
+pub use forecast::{Row, Standing, Table};
 pub use observations::DiskReading;
 pub(crate) use observations::Observations;

@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use banyan_backup::Agent;
-use banyan_backup::internal::is_in_production;
+use banyan_backup::{Agent, is_in_production};
 use banyan_domain::NodeId;
 use banyan_objects::{Error, Objects, Store};
 use banyan_wire::v1::{Evidence, ProbeState, StoreProbe};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_wire::v1::{self, ErrorDetail};
 use tokio::sync::watch;
 use tokio::time::Instant;

@@ -1,6 +1,6 @@
 //! The metrics of the health model.
 
-use banyan_wire::internal::forecast::word;
+use banyan_wire::forecast::word;
 use banyan_wire::v1::OutboxStatus;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;

@@ -1,6 +1,6 @@
 //! Builds what a confirmation states from the registry.
 
-use banyan_domain::internal::read;
+use banyan_domain::person::read;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
     BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,

@@ -7,14 +7,14 @@ pub(crate) mod plan;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_domain::internal::RowTerms;
 use banyan_domain::law::policy::Authorised;
+use banyan_domain::person::RowTerms;
 use banyan_domain::{Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
-use banyan_wire::internal::{row_of, terms_from_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail, SubmitBatchRequest, SubmitBatchResponse, SubmitRequest};
+use banyan_wire::{row_of, terms_from_wire};
 
 use crate::pipeline::commands::batch::{parse, parse_import};
 use crate::pipeline::commands::submit::{

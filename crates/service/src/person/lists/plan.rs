@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use banyan_domain::internal::{Classifier, RowClass, RowContext, RowTerms, correction_key};
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
+use banyan_domain::person::{Classifier, RowClass, RowContext, RowTerms, correction_key};
 use banyan_domain::{
     Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
     PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::{NameQuery, ReadView};
-use banyan_wire::internal::{change_refused, doubt_to_wire, report_to_wire, update_refused};
 use banyan_wire::person::{finding_to_wire, pin_to_wire};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{self, outcome};
+use banyan_wire::{change_refused, doubt_to_wire, report_to_wire, update_refused};
 
 use crate::pipeline::commands::batch::authorise_at_key;
 use crate::pipeline::redaction::{is_successor, with_fields};

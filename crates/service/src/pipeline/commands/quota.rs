@@ -14,8 +14,7 @@ use banyan_domain::{
     AreaCode, AuditRecord, CalendarDate, Command, CommandName, Envelope, IdempotencyKey, Principal,
     Timestamp, VersionNumber, View as _, ViewFault,
 };
-use banyan_storage::ReadView;
-use banyan_storage::internal::registers;
+use banyan_storage::{ReadView, registers};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 

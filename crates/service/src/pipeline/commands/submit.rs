@@ -590,7 +590,7 @@ pub(crate) fn refuses_key(rejection: &Rejection) -> bool {
 
 /// Whether the command is about somebody who has no record yet.
 fn registers(command: &Command) -> bool {
-    banyan_storage::internal::registers(command.name())
+    banyan_storage::registers(command.name())
 }
 
 /// Whether the command would be given a new number.

@@ -1,13 +1,13 @@
 //! Stores a scan for the command that will attach it.
 
+use banyan_card::image::check_paper;
 use banyan_card::image::paper::{Format, Refusal};
-use banyan_card::internal::check_paper;
-use banyan_domain::internal::Fault;
 use banyan_domain::law::policy::{Action, decide};
 use banyan_domain::registers::attachments::{
     AttachmentRule, AttachmentView as _, BYTES_MAX, Hour, ScanFile, ScanFormat, Upload, obstacle,
     resource,
 };
+use banyan_domain::values::Fault;
 use banyan_domain::{CommandName, FeatureLevel, Rejection, Timestamp, VersionNumber, View as _};
 use banyan_wire::attachments::object_name;
 use banyan_wire::cards::given;

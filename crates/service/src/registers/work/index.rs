@@ -4,11 +4,11 @@
 use std::cell::OnceCell;
 
 use banyan_domain::cards::CardState;
-use banyan_domain::internal::{Area, WorkItem, WorkQueue, is_task_for};
+use banyan_domain::registers::{WorkItem, WorkQueue, is_task_for};
+use banyan_domain::units::Area;
 use banyan_domain::values::limits::YEAR_MIN;
 use banyan_domain::{AreaCode, CalendarDate, Locality, TaskKind};
-use banyan_storage::ReadView;
-use banyan_storage::internal::WorkRange;
+use banyan_storage::{ReadView, WorkRange};
 use banyan_wire::v1::{ErrorDetail, WorkQueue as Queue};
 
 use super::Walk;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::FaultReason;
 use banyan_domain::law::policy::{Action, Denial, Resource, decide};
+use banyan_domain::values::FaultReason;
 use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, fold};
 use banyan_wire::cards::given;
 use banyan_wire::text::is_digits;

@@ -2,9 +2,10 @@
 
 use banyan_domain::cards::{Backlog, Card, CardId, CardView as _};
 use banyan_domain::indexes::Term;
-use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::law::policy::{Action, Fields};
+use banyan_domain::registers::WorkQueue;
 use banyan_domain::sharing::directory::DirectoryView as _;
+use banyan_domain::units::Area;
 use banyan_domain::{
     AreaCode, AuditRecord, CalendarDate, CommandName, Decision, DocumentKind, DocumentNumber,
     Domicile, HouseholdKey, Locality, PersonId, PersonVersion, SourceDocument, Task, TaskKind,

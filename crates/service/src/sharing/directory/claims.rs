@@ -1,7 +1,9 @@
 //! Compares what an agency claims about a person with the record.
 
-use banyan_domain::internal::{Doubt, DoubtCause, Fault, PlaceOf, Reading};
+use banyan_domain::person::{Doubt, DoubtCause, Reading};
 use banyan_domain::sharing::directory::SharedField as Field;
+use banyan_domain::units::PlaceOf;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     AreaCode, Cmnd, CountryCode, FIELDS, FieldInfo, FieldKind, FieldValue, PersonField,
     PersonVersion, Pin, Place, UnitsOn, View, ViewFault, fold,

@@ -1,11 +1,12 @@
 //! Lists correction requests: a person's own, or an office's open tasks.
 
-use banyan_domain::internal::{Area, WorkQueue};
 use banyan_domain::law::policy::{Action, Denial, Fields};
+use banyan_domain::registers::WorkQueue;
 use banyan_domain::sharing::directory::{Correction, DirectoryView as _};
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::units::Area;
 use banyan_domain::{Actor, PersonId, PersonVersion, Pin, View as _};
-use banyan_storage::internal::WorkRange;
+use banyan_storage::WorkRange;
 use banyan_wire::cards::given;
 use banyan_wire::directory::correction_to_wire;
 use banyan_wire::person::{name_to_wire, pin_to_wire};

@@ -1,8 +1,8 @@
 //! The person whom an agency names by PIN or CMND, and perhaps by name and birth date.
 
-use banyan_domain::internal::Fault;
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, VersionNumber, View, ViewFault,
 };

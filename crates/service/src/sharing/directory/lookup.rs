@@ -1,7 +1,7 @@
 //! Reads of the directory.
 
-use banyan_domain::internal::FaultReason;
 use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::values::FaultReason;
 use banyan_domain::{VersionNumber, View as _};
 use banyan_wire::cards::given;
 use banyan_wire::directory::{entry_id, version_to_wire};

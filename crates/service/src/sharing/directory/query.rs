@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use banyan_domain::cards::{CardValidity, CardView as _, Serial};
-use banyan_domain::internal::{Reading, read};
+use banyan_domain::person::{Reading, read};
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{CalendarDate, Cmnd, PersonId, PersonVersion, Pin, ViewFault};
 use banyan_storage::ReadView;

@@ -7,13 +7,14 @@
 //! reform makes that untrue, the cursor is `SEQUENCE-FROM.TO.RECORD-MARK`; see [`FeedUnits`].
 //! `RECORD` is the second half of the record's alias, and the first half is mixed into the mark.
 
-use banyan_domain::internal::{FaultReason, Feature, edition_of};
+use banyan_domain::engine::Feature;
 use banyan_domain::sharing::drafts::{default_alias, record_of_alias};
+use banyan_domain::units::edition_of;
+use banyan_domain::values::FaultReason;
 use banyan_domain::{
     CalendarDate, Event, EventSequence, PersonId, ReformNumber, View as _, ViewFault,
 };
-use banyan_storage::internal::first_where_not;
-use banyan_storage::{ReadView, Series};
+use banyan_storage::{ReadView, Series, first_where_not};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{FeedUnits, StoredSubscription};
 use banyan_wire::v1::ErrorDetail;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{Fault, Feature};
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::is_at_home;
 use banyan_domain::sharing::directory::SharedField;
+use banyan_domain::values::Fault;
 use banyan_domain::{
     CalendarDate, EventKind, LifeStatus, PersonId, PersonVersion, Pin, Text, Timestamp, View,
 };

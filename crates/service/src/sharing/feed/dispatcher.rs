@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::internal::edition_of;
+use banyan_domain::units::edition_of;
 use banyan_domain::{CalendarDate, Timestamp, View as _};
 use banyan_wire::internal_v1::{FeedProgress, FeedUpdate, StoredSubscription};
 use banyan_wire::v1::ErrorDetail;

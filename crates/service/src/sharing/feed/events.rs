@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use banyan_domain::internal::{EventLog as _, edition_of};
+use banyan_domain::sharing::EventLog as _;
+use banyan_domain::units::edition_of;
 use banyan_domain::{Text, ViewFault};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredAccess;

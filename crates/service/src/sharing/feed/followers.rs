@@ -1,6 +1,6 @@
 //! Who has a person on a list of customers, and the citizen's say in it.
 
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::Denial;
 use banyan_domain::sharing::directory::{Details, EntryKind};
 use banyan_domain::{PersonVersion, View, ViewFault};

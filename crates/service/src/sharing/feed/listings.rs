@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_domain::internal::{EventLog as _, Fault, Feature, reasons};
+use banyan_domain::engine::Feature;
+use banyan_domain::sharing::EventLog as _;
 use banyan_domain::sharing::drafts::{DraftView as _, default_alias, record_of_alias};
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     CalendarDate, Command, Envelope, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp,
     View as _, ViewFault,

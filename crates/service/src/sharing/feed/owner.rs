@@ -1,7 +1,7 @@
 //! Ties a subscription to the certificate with which its owner added or last resumed it.
 
 use banyan_domain::View as _;
-use banyan_domain::internal::Feature;
+use banyan_domain::engine::Feature;
 use banyan_wire::internal_v1::{FeedUpdate, StoredSubscription, feed_update::Change};
 use banyan_wire::v1::ErrorDetail;
 

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_domain::internal::{
-    EventLog as _, Feature, Notice, Step, Subscriber, area_differs, list_of_edition, read,
-};
+use banyan_domain::engine::Feature;
+use banyan_domain::person::read;
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::sharing::{EventLog as _, Notice, Step, Subscriber};
+use banyan_domain::units::{area_differs, list_of_edition};
 use banyan_domain::{AreaCode, CalendarDate, Event, EventKind, PersonId, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::{FeedUnits, ListingEnd};

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use banyan_domain::internal::{Fault, Feature, edition_of};
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::Denial;
+use banyan_domain::units::edition_of;
+use banyan_domain::values::Fault;
 use banyan_domain::{FeatureLevel, Role, View};
 use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{FeedName, StoredSubscription, feed_update::Change};

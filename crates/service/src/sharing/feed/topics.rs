@@ -1,7 +1,7 @@
 //! Topics for an organisation's own messages. Other organisations cannot subscribe to them, because
 //! no purpose covers their content.
 
-use banyan_domain::internal::Fault;
+use banyan_domain::values::Fault;
 use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{FeedName, TopicMessage, feed_update::Change};

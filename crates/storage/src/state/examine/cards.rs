@@ -3,8 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::cards::{Backlog, Card, CardId, CardKey, CardView as _};
-use banyan_domain::internal::{Census, card_queue_keys, revoked_signers};
+use banyan_domain::cards::{
+    Backlog, Card, CardId, CardKey, CardView as _, card_queue_keys, revoked_signers,
+};
+use banyan_domain::statistics::Census;
 use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFault};
 
 use super::expected::Sum;

@@ -1,6 +1,6 @@
 //! Integrity of the directory: complete histories, and indexes that match the entries.
 
-use banyan_domain::internal::verify_registers;
+use banyan_domain::registers::verify_registers;
 use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue, EntryKind};
 use banyan_domain::{VersionNumber, ViewFault};
 use banyan_wire::record::encode_directory_value;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::indexes::Term;
-use banyan_domain::internal::{Census, all_data, document_key, row_terms, search_entries};
+use banyan_domain::indexes::{Term, document_key, row_terms, search_entries};
+use banyan_domain::person::all_data;
+use banyan_domain::statistics::Census;
 use banyan_domain::{
     CountryCode, DistrictCode, FeatureLevel, HouseholdId, Link, NameKey, PersonId, PersonVersion,
     Place, ProvinceCode, Text, Units, WardCode,

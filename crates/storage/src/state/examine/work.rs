@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{Feature, open_work};
+use banyan_domain::engine::Feature;
+use banyan_domain::registers::open_work;
 use banyan_domain::{PersonVersion, View, ViewFault};
 
 use super::expected::Sum;

@@ -7,7 +7,7 @@
 //!
 //! The locality comes first, so that one search for an area's localities serves all its queues.
 
-use banyan_domain::internal::{WorkEntry, WorkItem, WorkQueue};
+use banyan_domain::registers::{WorkEntry, WorkItem, WorkQueue};
 use banyan_domain::{CalendarDate, Locality, TaskKind};
 
 use super::tags::{WORK, WORK_COUNT};

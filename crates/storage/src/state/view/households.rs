@@ -1,6 +1,6 @@
 //! Reads of households, as they are and as they were known.
 
-use banyan_domain::internal::Past;
+use banyan_domain::person::Past;
 use banyan_domain::{
     CalendarDate, HouseholdId, HouseholdVersion, Timestamp, VersionNumber, ViewFault,
 };

@@ -4,7 +4,7 @@
 //! province: after a reform, an address under the wrong district can lie in the ward.
 
 use banyan_domain::indexes::QualityCounts;
-use banyan_domain::internal::Area;
+use banyan_domain::units::Area;
 use banyan_domain::{Locality, ViewFault};
 
 use super::{StateView, decode_residents, fault};

@@ -1,8 +1,8 @@
 //! The offices' lists of move requests, which are kept by locality.
 
-use banyan_domain::internal::Area;
 use banyan_domain::residence::moves::MoveList;
 use banyan_domain::sharing::directory::DirectoryKey;
+use banyan_domain::units::Area;
 use banyan_domain::{Locality, Timestamp, ViewFault};
 
 use super::{StateView, fault};

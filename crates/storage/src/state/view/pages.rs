@@ -1,7 +1,7 @@
 //! Reads of many records, piece by piece: whoever asks says when it has enough.
 
 use banyan_domain::indexes::Term;
-use banyan_domain::internal::Past;
+use banyan_domain::person::Past;
 use banyan_domain::{
     CalendarDate, Domicile, HouseholdKey, ImportId, Locality, PersonId, PersonRef, PersonVersion,
     Pin, ProvinceCode, Timestamp, VersionNumber, View as _, ViewFault,

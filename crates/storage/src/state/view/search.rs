@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use banyan_domain::indexes::SearchKey;
-use banyan_domain::internal::{NameForm, may_be_unsettled_in};
+use banyan_domain::indexes::{NameForm, SearchKey};
+use banyan_domain::units::may_be_unsettled_in;
 use banyan_domain::{
     AreaCode, BirthDate, CalendarDate, PersonData, PersonId, PersonName, PersonVersion, View as _,
     ViewFault, fold,

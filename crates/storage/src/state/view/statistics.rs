@@ -1,7 +1,7 @@
 //! Reads the rows of a statistical report. The work is bounded by the area's localities.
 
-use banyan_domain::internal::Area;
 use banyan_domain::statistics::{Counts, Period, Report, RowKey, Scope};
+use banyan_domain::units::Area;
 use banyan_domain::{AreaCode, CalendarDate, Locality, View as _, ViewFault};
 
 use super::{StateView, fault};

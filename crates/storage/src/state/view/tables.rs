@@ -1,7 +1,7 @@
 //! Reads of whole tables, for the registers' part in restore and verify.
 
 use banyan_domain::cards::{CardId, CardState, CardView as _};
-use banyan_domain::internal::Tables;
+use banyan_domain::engine::Tables;
 use banyan_domain::residence::moves::MoveView as _;
 use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
 use banyan_domain::{PersonId, Timestamp, ViewFault};

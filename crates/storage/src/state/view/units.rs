@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use banyan_domain::internal::replay_reform;
+use banyan_domain::units::replay_reform;
 use banyan_domain::{Provenance, ReformNumber, ReformRecord, Units, ViewFault};
 use banyan_wire::record;
 
@@ -123,9 +123,8 @@ impl<S: Records> StateView<S> {
     ///
     /// # Errors
     /// [`ViewFault`].
-    #[doc(hidden)]
     pub fn withdrawal(&self, reform: ReformNumber) -> Result<Option<Provenance>, ViewFault> {
-        let decode = |plain: &[u8]| record::internal::decode_withdrawal(plain).map_err(fault);
+        let decode = |plain: &[u8]| record::decode_withdrawal(plain).map_err(fault);
         self.records
             .get(Family::Markers, &schema::withdrawal_key(reform), decode)
     }

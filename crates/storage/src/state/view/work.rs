@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::internal::{Area, Feature, WorkItem, WorkQueue, task_entry};
+use banyan_domain::engine::Feature;
+use banyan_domain::registers::{WorkItem, WorkQueue, task_entry};
+use banyan_domain::units::Area;
 use banyan_domain::{CalendarDate, Locality, PersonId, PersonVersion, Task, View as _, ViewFault};
 
 use super::{ReadView, StateView, fault};

@@ -1,6 +1,6 @@
 //! Commands about records as such: duplicates, officers, voiding, and persons without one.
 
-use banyan_domain::internal::{Amendment, Revision};
+use banyan_domain::mistakes::{Amendment, Revision};
 use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
 };
@@ -47,7 +47,7 @@ pub(super) fn command() -> BoxedStrategy<Command> {
             }
         ),
         (pin(), pin(), any::<bool>(), text()).prop_map(|(child, parent, barred, reason)| {
-            Command::ParentBar(Box::new(banyan_domain::internal::ParentBarCommand {
+            Command::ParentBar(Box::new(banyan_domain::registers::ParentBarCommand {
                 child: child.into(),
                 parent,
                 barred,

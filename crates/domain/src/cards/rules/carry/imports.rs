@@ -7,7 +7,7 @@ use crate::Command;
 use crate::cards::{
     Card, CardCommand, CardKey, CardState, CardStep, CardView as _, ExistingCard, StatedExpiry,
 };
-use crate::internal::Tables;
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::{Read, carried_reason, holder};
 
 /// Final files of the discarded history, and whether each is on hold.

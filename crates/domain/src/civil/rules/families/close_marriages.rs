@@ -3,7 +3,7 @@
 use super::{At, Family};
 use crate::civil::rules::kinship::{Line, kinship, linked};
 use crate::civil::rules::reciprocal_links::half_of;
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::law::Rule;
 use crate::{FindingCode, RelationshipRole as Role, View, ViewFault};
 

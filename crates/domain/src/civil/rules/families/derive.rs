@@ -10,11 +10,12 @@ use super::{At, Family, entry, is_changed};
 use crate::civil::entered::{Entered, Listed, Words};
 use crate::civil::rules::naming;
 use crate::civil::rules::reciprocal_links::{differs, half_of};
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Staged;
 use crate::engine::rules::work::history;
 use crate::indexes::Term;
-use crate::internal::{Feature, Standing};
 use crate::legacy::migration::Repair;
+use crate::mistakes::revision::Standing;
 use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
@@ -196,7 +197,7 @@ impl<V: View> Family<'_, V> {
         };
         // Taking back a superseded change removes a former name.
         let reverts_name = self.change.amends.as_ref().is_some_and(|it| {
-            let mut stated = crate::internal::all_data(&it.event);
+            let mut stated = crate::person::timeline::all_data(&it.event);
             it.event.person == after.person && stated.any(|it| it.name != after.data.name)
         });
         let is_renamed = identity(before) != identity(after) || reverts_name;

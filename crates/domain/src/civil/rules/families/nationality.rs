@@ -9,7 +9,7 @@ use super::entry::{RELATIVES, relative};
 use super::{At, Family};
 use crate::civil::rules::death_links::lasts;
 use crate::civil::rules::naming;
-use crate::internal::Feature;
+use crate::engine::gates::Feature;
 use crate::{
     Link, PersonData, PersonField, PersonVersion, RelationshipRole as Role, View, ViewFault,
 };

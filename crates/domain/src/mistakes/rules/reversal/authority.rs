@@ -3,8 +3,8 @@
 use super::Stop;
 use super::event::Event;
 use crate::engine::rules::work::Work;
-use crate::internal::EventEffect;
 use crate::law::policy::{self, Action, Denial, Resource};
+use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::annulment;
 use crate::registers::rules::officer;
 use crate::sharing::rules::two_officers;

@@ -5,7 +5,7 @@ use super::{Stop, blocked_by, naming};
 use crate::civil::rules::death_links;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::{EventEffect, Standing};
+use crate::mistakes::revision::{EventEffect, Standing};
 use crate::mistakes::rules::annulment;
 use crate::person::rules::{findings, registration};
 use crate::{

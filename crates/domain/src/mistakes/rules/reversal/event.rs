@@ -7,7 +7,7 @@ use super::{Amends, Stop, naming};
 use crate::civil::rules::families::opened;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Work, history};
-use crate::internal::{EventEffect, Standing};
+use crate::mistakes::revision::{EventEffect, Standing};
 use crate::mistakes::rules::merged_fields::{Filling, Parted, would_take};
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;

@@ -9,8 +9,8 @@ use crate::civil::rules::death_links::died;
 use crate::civil::rules::{link, link_eligibility};
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
-use crate::internal::EventEffect;
 use crate::law::Rule;
+use crate::mistakes::revision::EventEffect;
 use crate::{
     CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus, PersonId,
     PersonVersion, Rejection, RelationshipKind, RelationshipRole as Role, RevertRule,

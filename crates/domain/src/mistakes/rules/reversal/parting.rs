@@ -13,7 +13,7 @@ use super::{Stop, amend, fields, separate};
 use crate::civil::rules::{death, families, link};
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work, history};
-use crate::internal::EventEffect;
+use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::duplicate;
 use crate::mistakes::rules::merged_links::moved_by_closing;
 use crate::person::rules::correction;

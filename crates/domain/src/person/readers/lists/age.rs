@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 
 use super::overlay::Overlay;
 use super::{Record, Row};
+use crate::civil::entered::as_entered;
 use crate::engine::rules::is_upgrade;
-use crate::internal::as_entered;
 use crate::person::timeline::Item;
 use crate::{CalendarDate, CommandName, DocumentKind, PersonRef, PersonVersion, Provenance};
 

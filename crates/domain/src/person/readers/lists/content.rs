@@ -6,9 +6,10 @@ use super::age::{is_from_list, is_outdated};
 use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
 use super::overlay::{Overlay, is_stated, real_number};
 use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
+use crate::civil::entered::{as_entered, household_number};
 use crate::indexes::{Term, rows};
-use crate::internal::{Area, as_entered, household_number};
 use crate::person::timeline::Item;
+use crate::units::Area;
 use crate::values::address::streets_agree;
 use crate::{
     AreaCode, CommandHead, DocumentKind, FormKey, Household, Locality, PersonData, PersonField,

@@ -3,8 +3,8 @@
 
 use super::GENERATED_HOUSEHOLD;
 use super::likeness::{is_same_name, is_same_text};
-use crate::internal::addresses_agree;
 use crate::person::timeline::Item;
+use crate::values::address::addresses_agree;
 use crate::{
     BirthDate, Household, PersonData, PersonField, Place, RelatedPerson, Sex, TemporaryStay,
     UnitsOn, fold,

@@ -1,7 +1,7 @@
 //! What the registry can state about a person's marriage.
 
 use crate::indexes::Term;
-use crate::internal::Standing;
+use crate::mistakes::revision::Standing;
 use crate::{
     FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, Member, PersonVersion, Relation,
     RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,

@@ -1,7 +1,7 @@
 //! The life cycle of a person's scans.
 
 use crate::engine::rules::work::Work;
-use crate::internal::Tables;
+use crate::engine::state::tables::Tables;
 use crate::registers::attachments::{
     AttachmentCommand, AttachmentId, AttachmentStep, AttachmentView as _,
 };

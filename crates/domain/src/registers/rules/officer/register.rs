@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::engine::rules::work::{Work, history};
-use crate::internal::Tables;
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::open_work::WorkEntry;
 use crate::registers::rules::{
     Changed, Effects, Expect, Read, Register, Restriction, by_restore, carried_reason, holder,

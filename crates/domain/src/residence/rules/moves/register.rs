@@ -1,8 +1,9 @@
 //! The life cycle of a person's move requests.
 
 use super::{home, store};
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::{Feature, Tables};
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::open_work::{WorkEntry, task_entry};
 use crate::registers::rules::{Changed, Effects, Expect, Read, Register, Restriction};
 use crate::residence::moves::{Move, MoveList, MoveState, MoveView as _, Mover, MoverState, Stamp};

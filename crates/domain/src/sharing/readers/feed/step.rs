@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Read;
 use crate::civil::rules::link;
-use crate::internal::{DoubtCause, read};
-use crate::person::state::reading::recorded_doubts;
+use crate::person::state::reading::{DoubtCause, read, recorded_doubts};
 use crate::sharing::directory::SharedField;
 use crate::{
     CalendarDate, CommandName, DeathDate, DeathKind, Event, EventKind, FIELDS, FieldValue, Link,

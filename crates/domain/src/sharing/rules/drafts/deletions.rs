@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::register::visit_drafts;
-use crate::internal::{Feature, Tables, open_deletions};
+use crate::engine::gates::Feature;
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::{Carried, Read, holder};
 use crate::sharing::directory::EntryId;
+use crate::sharing::drafts::deletion::open_deletions;
 use crate::sharing::drafts::{Draft, DraftKind, DraftView as _, default_alias};
 use crate::{Command, PersonId, PersonVersion, Principal, Timestamp, VersionNumber, ViewFault};
 

@@ -1,8 +1,9 @@
 //! The life cycle of a person's drafts.
 
 use super::deletions;
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::internal::{Feature, Tables};
+use crate::engine::state::tables::Tables;
 use crate::registers::rules::open_work::WorkEntry;
 use crate::registers::rules::{Changed, Effects, Expect, Read, Register, Restriction};
 use crate::sharing::directory::{DirectoryKey, DirectoryValue, EntryId};
