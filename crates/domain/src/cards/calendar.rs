@@ -24,7 +24,7 @@ impl Calendar {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn from_year(view: &(impl View + ?Sized), year: u16) -> Result<Self, ViewFault> {
+    pub fn from_year(view: &dyn View, year: u16) -> Result<Self, ViewFault> {
         let mut calendar = Self::default();
         for year in [year, year + 1] {
             if let Some(CardValue::Days(days)) = view.card_entry(&CardKey::Holidays(year))? {

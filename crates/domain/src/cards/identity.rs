@@ -22,7 +22,7 @@ pub enum BiometricStop {
 impl BiometricStop {
     /// Finds the stop of a person. Earlier files and merged records count, or withdrawing and
     /// applying again would leave a finding behind.
-    pub fn of(view: &impl CardView, person: &PersonVersion) -> Result<Option<Self>, ViewFault> {
+    pub fn of(view: &dyn View, person: &PersonVersion) -> Result<Option<Self>, ViewFault> {
         let files = view.files_of(person)?;
         if let Some(file) = files.iter().rfind(|it| it.awaits_review()) {
             return Ok(Some(Self::Review(file.id)));
@@ -52,7 +52,7 @@ impl BiometricStop {
 /// Whether the records now agree with the fingers: matching captures belong to one person, and
 /// differing ones to two. `own` are the person's files.
 fn is_explained(
-    view: &impl CardView,
+    view: &dyn View,
     own: &[Card],
     finding: &BiometricFinding,
 ) -> Result<bool, ViewFault> {
@@ -73,7 +73,7 @@ fn is_explained(
 /// A delivery settles the files before it. A review settles a difference: it sets aside the new
 /// capture if the mismatch is confirmed, and the old one if it is cleared.
 pub fn earlier_captures(
-    view: &impl CardView,
+    view: &dyn View,
     person: &PersonVersion,
     card: &Card,
 ) -> Result<Vec<(CardId, Capture)>, ViewFault> {

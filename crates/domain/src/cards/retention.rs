@@ -17,7 +17,7 @@ pub const EXPIRING_STATES: [CardState; 3] = [
 
 /// Applications that were abandoned before the returned time have lost their images.
 /// A longer period does not move it back.
-pub fn image_cutoff(view: &impl CardView) -> Result<Timestamp, ViewFault> {
+pub fn image_cutoff(view: &dyn View) -> Result<Timestamp, ViewFault> {
     let earlier = view.card_number(&CardKey::ImagesExpired)?.cast_signed();
     Ok(Timestamp(
         match view.card_number(&CardKey::ImageRetention)?.cast_signed() {
@@ -28,7 +28,7 @@ pub fn image_cutoff(view: &impl CardView) -> Result<Timestamp, ViewFault> {
 }
 
 /// When an application was rejected, withdrawn or cancelled; `None` in any other state.
-pub fn abandoned_at(view: &impl CardView, card: &Card) -> Result<Option<Timestamp>, ViewFault> {
+pub fn abandoned_at(view: &dyn View, card: &Card) -> Result<Option<Timestamp>, ViewFault> {
     let mut time = None;
     if EXPIRING_STATES.contains(&card.state) {
         for version in (1..=card.version.get()).rev().map(VersionNumber) {
@@ -43,7 +43,7 @@ pub fn abandoned_at(view: &impl CardView, card: &Card) -> Result<Option<Timestam
 }
 
 /// Whether the retention period of a file's images has ended.
-pub fn have_images_expired(view: &impl CardView, card: &Card) -> Result<bool, ViewFault> {
+pub fn have_images_expired(view: &dyn View, card: &Card) -> Result<bool, ViewFault> {
     match abandoned_at(view, card)? {
         Some(time) => Ok(time < image_cutoff(view)?),
         None => Ok(false),
@@ -51,7 +51,7 @@ pub fn have_images_expired(view: &impl CardView, card: &Card) -> Result<bool, Vi
 }
 
 /// The captures of a file whose images must exist.
-pub fn kept_captures(view: &impl CardView, card: &Card) -> Result<Vec<Capture>, ViewFault> {
+pub fn kept_captures(view: &dyn View, card: &Card) -> Result<Vec<Capture>, ViewFault> {
     match have_images_expired(view, card)? {
         true => Ok(Vec::new()),
         false => view.captures(card),

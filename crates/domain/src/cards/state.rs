@@ -358,4 +358,4 @@ pub trait CardView: View {
     }
 }
 
-impl<V: View> CardView for V {}
+impl<V: View + ?Sized> CardView for V {}

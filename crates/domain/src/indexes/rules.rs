@@ -13,16 +13,16 @@ use crate::statistics::state::census::Census;
 use crate::{FeatureLevel, ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.
-pub(crate) struct Indexer<'a, V> {
-    view: &'a V,
+pub(crate) struct Indexer<'a> {
+    view: &'a dyn View,
     mutations: Vec<Mutation>,
     /// The first person under each term that was touched.
     firsts: BTreeMap<Term, PersonId>,
     counts: BTreeMap<Locality, QualityCounts>,
 }
 
-impl<'a, V: View> Indexer<'a, V> {
-    pub(crate) fn new(view: &'a V) -> Self {
+impl<'a> Indexer<'a> {
+    pub(crate) fn new(view: &'a dyn View) -> Self {
         Self {
             view,
             mutations: Vec::with_capacity(12),

@@ -42,7 +42,7 @@ const DERIVED: &str = Repair::FamilyDerived.reason();
 /// The state could not be read; the node must stop.
 pub fn migrate_to(
     target: FeatureLevel,
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
 ) -> Result<Vec<Mutation>, ViewFault> {
@@ -70,7 +70,7 @@ pub fn migrate_to(
 /// # Errors
 /// The state could not be read; the node must stop.
 pub fn migrate(
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
 ) -> Result<Vec<Mutation>, ViewFault> {
@@ -124,7 +124,7 @@ pub fn migrate(
 /// # Errors
 /// The state could not be read; the node must stop.
 pub fn migrate_families(
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
 ) -> Result<Vec<Mutation>, ViewFault> {
@@ -186,7 +186,7 @@ pub fn migrate_families(
 /// Adds a version to each record of a range that differs from its derivation, after `mutations`.
 /// Level 5 derives only what its repair restores.
 fn repair_families(
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
     mut mutations: Vec<Mutation>,
@@ -229,7 +229,7 @@ fn repair_families(
 ///
 /// # Errors
 /// The state could not be read.
-pub fn has_drifted(view: &impl View, record: &PersonVersion) -> Result<bool, ViewFault> {
+pub fn has_drifted(view: &dyn View, record: &PersonVersion) -> Result<bool, ViewFault> {
     let features = view.features()?;
     if features.level < Feature::DerivedFamily.level() || !has_family(record) {
         return Ok(false);
@@ -270,7 +270,7 @@ fn has_family(record: &PersonVersion) -> bool {
 
 /// The features once a step has migrated these records.
 fn migrated(
-    view: &impl View,
+    view: &dyn View,
     target: FeatureLevel,
     persons: &Range<u64>,
 ) -> Result<Features, ViewFault> {
@@ -281,12 +281,12 @@ fn migrated(
     })
 }
 
-fn work<'a, V: View>(
-    view: &'a V,
+fn work<'a>(
+    view: &'a dyn View,
     envelope: &'a Envelope,
     position: Position,
     features: Features,
-) -> Result<Work<'a, V>, ViewFault> {
+) -> Result<Work<'a>, ViewFault> {
     let counters = view.counters()?;
     let time = counters.last_time;
     let units = view.units()?.on(CalendarDate::in_viet_nam(time));
@@ -304,8 +304,8 @@ fn work<'a, V: View>(
 }
 
 /// The mutations of a change, with its audit record.
-fn commit<V: View>(
-    work: &Work<'_, V>,
+fn commit(
+    work: &Work<'_>,
     ordinal: u32,
     change: Change,
     person: PersonId,
@@ -340,7 +340,7 @@ fn commit<V: View>(
 /// The newest data with its misread places corrected, if it has any. A place has the date of the
 /// document that put it in its field, or that founded the person's household there.
 fn corrected(
-    view: &impl View,
+    view: &dyn View,
     units: UnitsOn<'_>,
     versions: &[PersonVersion],
 ) -> Result<Option<PersonData>, ViewFault> {
@@ -372,7 +372,7 @@ fn corrected(
 
 /// Adds a corrected version to a record, and to all members of a household at a misread place.
 fn correct_places(
-    view: &impl View,
+    view: &dyn View,
     context: &ApplyContext,
     features: Features,
     person: PersonId,

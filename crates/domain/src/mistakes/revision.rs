@@ -80,7 +80,7 @@ impl Standing {
 /// # Errors
 /// The history cannot be read.
 pub fn is_move_taken_back(
-    view: &impl View,
+    view: &dyn View,
     request: &Move,
     person: PersonId,
 ) -> Result<bool, ViewFault> {

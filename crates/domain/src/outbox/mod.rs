@@ -158,7 +158,7 @@ impl Receipt {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn outcome(&self, view: &impl View) -> Result<Outcome, ViewFault> {
+    pub fn outcome(&self, view: &dyn View) -> Result<Outcome, ViewFault> {
         crate::outbox::rules::outcome_of(view, self.kind, &self.stored.verdict)
     }
 
@@ -166,7 +166,7 @@ impl Receipt {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn person(&self, view: &impl View) -> Result<Option<PersonVersion>, ViewFault> {
+    pub fn person(&self, view: &dyn View) -> Result<Option<PersonVersion>, ViewFault> {
         let mut record = match self.stored.verdict {
             Verdict::Accepted { person, .. } => view.version(person)?,
             Verdict::Stayed { made, .. } => view.version(made.person)?,
@@ -183,7 +183,7 @@ impl Receipt {
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn receipt(view: &impl View, tracking: Tracking) -> Result<Option<Receipt>, ViewFault> {
+pub fn receipt(view: &dyn View, tracking: Tracking) -> Result<Option<Receipt>, ViewFault> {
     read(view, &DirectoryKey::Receipt(tracking))
 }
 
@@ -192,7 +192,7 @@ pub fn receipt(view: &impl View, tracking: Tracking) -> Result<Option<Receipt>, 
 /// # Errors
 /// The state cannot be read.
 pub fn receipt_or_direct(
-    view: &impl View,
+    view: &dyn View,
     tracking: Tracking,
 ) -> Result<Option<Receipt>, ViewFault> {
     match receipt(view, tracking)? {
@@ -201,7 +201,7 @@ pub fn receipt_or_direct(
     }
 }
 
-pub(crate) fn read(view: &impl View, key: &DirectoryKey) -> Result<Option<Receipt>, ViewFault> {
+pub(crate) fn read(view: &dyn View, key: &DirectoryKey) -> Result<Option<Receipt>, ViewFault> {
     Ok(match view.directory_value(key)? {
         Some(DirectoryValue::Receipt(receipt)) => Some(*receipt),
         _ => None,

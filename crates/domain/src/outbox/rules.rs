@@ -36,7 +36,7 @@ pub(crate) struct Tracked {
 }
 
 impl Tracked {
-    pub(crate) fn of<V: View>(work: &Work<'_, V>) -> Result<Option<Self>, ViewFault> {
+    pub(crate) fn of(work: &Work<'_>) -> Result<Option<Self>, ViewFault> {
         let sent = work.sent;
         let is_queueable = work.has(Feature::Receipts) && sent.command.name().is_queueable();
         let tracking = match work.queued() {
@@ -58,7 +58,7 @@ impl Tracked {
     }
 
     /// The answer, if the request must not be executed whatever its key says.
-    pub(crate) fn look_up<V: View>(&self, work: &Work<'_, V>) -> Result<Option<Known>, ViewFault> {
+    pub(crate) fn look_up(&self, work: &Work<'_>) -> Result<Option<Known>, ViewFault> {
         if let Some(receipt) = self.binding_receipt(work) {
             return answer(work, receipt);
         }
@@ -78,9 +78,9 @@ impl Tracked {
     }
 
     /// Adds the permanent record of the decision.
-    pub(crate) fn record<V: View>(
+    pub(crate) fn record(
         &self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         Transition { mutations, outcome }: &mut Transition,
     ) -> Result<(), ViewFault> {
         let is_new = match work.queued() {
@@ -130,7 +130,7 @@ impl Tracked {
     }
 
     /// The receipt, unless this request is a retry or withdrawal that supersedes it.
-    fn binding_receipt<V: View>(&self, work: &Work<'_, V>) -> Option<&Receipt> {
+    fn binding_receipt(&self, work: &Work<'_>) -> Option<&Receipt> {
         let Some(receipt) = &self.receipt else {
             return self
                 .direct
@@ -146,9 +146,9 @@ impl Tracked {
     }
 
     /// What became of the same command under its original key.
-    fn direct_outcome<V: View>(
+    fn direct_outcome(
         &self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         queued: &Queued,
     ) -> Result<Option<Outcome>, ViewFault> {
         let stored = match &self.direct {
@@ -172,7 +172,7 @@ fn is_reviewed(queued: &Queued) -> bool {
 
 /// Why a request may neither read nor replace a receipt. Keys and fingerprints are in the log, so
 /// knowing them does not entitle a node to decide another province's item.
-fn mismatch<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Option<Rejection> {
+fn mismatch(work: &Work<'_>, receipt: &Receipt) -> Option<Rejection> {
     let (sent, role) = (work.sent, receipt.officer.role);
     if receipt.stored.fingerprint != sent.fingerprint || receipt.kind != sent.command.name() {
         return Some(Rejection::IdempotencyKeyReused);
@@ -187,7 +187,7 @@ fn mismatch<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Option<Rejection>
 }
 
 /// Answers from a receipt. `None` leaves a direct request to the outcome under its own key.
-fn answer<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Result<Option<Known>, ViewFault> {
+fn answer(work: &Work<'_>, receipt: &Receipt) -> Result<Option<Known>, ViewFault> {
     let (sent, is_direct) = (work.sent, work.queued().is_none());
     let Some(refusal) = mismatch(work, receipt) else {
         return Ok(Some(Known::Decided(receipt.outcome(work.view)?)));
@@ -197,8 +197,8 @@ fn answer<V: View>(work: &Work<'_, V>, receipt: &Receipt) -> Result<Option<Known
 }
 
 /// The outcome under a key. An expired key has none, whether or not it has been dropped yet.
-fn stored_under<V: View>(
-    work: &Work<'_, V>,
+fn stored_under(
+    work: &Work<'_>,
     principal: &Principal,
     key: IdempotencyKey,
 ) -> Result<Option<StoredOutcome>, ViewFault> {
@@ -209,7 +209,7 @@ fn stored_under<V: View>(
 
 /// Rebuilds the outcome of a queueable command.
 pub(crate) fn outcome_of(
-    view: &impl View,
+    view: &dyn View,
     kind: CommandName,
     verdict: &Verdict,
 ) -> Result<Outcome, ViewFault> {
@@ -254,9 +254,7 @@ pub(crate) fn outcome_of(
 }
 
 /// Stops a valid queued command if an officer must first see what was registered meanwhile.
-pub(crate) fn check_conflicts<V: View>(
-    work: &Work<'_, V>,
-) -> Result<Result<(), Rejection>, ViewFault> {
+pub(crate) fn check_conflicts(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewFault> {
     let Some(queued) = work.queued() else {
         return Ok(Ok(()));
     };
@@ -335,22 +333,14 @@ pub(crate) fn check_conflicts<V: View>(
 
 /// Whether the officer could know of a change that their node had admitted but not yet applied:
 /// they made it, or it was in their list of the outbox. A direct write is in no list.
-fn could_see<V: View>(
-    work: &Work<'_, V>,
-    queued: &Queued,
-    change: &Provenance,
-    was_queued: bool,
-) -> bool {
+fn could_see(work: &Work<'_>, queued: &Queued, change: &Provenance, was_queued: bool) -> bool {
     let area = change.actor.role.area().filter(|_| was_queued);
     !work.has(Feature::UnseenByOfficer)
         || change.actor.principal == queued.officer.principal
         || area.is_some_and(|it| outbox::sees(work.units, &queued.officer, it))
 }
 
-fn unseen_duplicates<V: View>(
-    work: &Work<'_, V>,
-    queued: &Queued,
-) -> Result<Vec<PersonId>, ViewFault> {
+fn unseen_duplicates(work: &Work<'_>, queued: &Queued) -> Result<Vec<PersonId>, ViewFault> {
     match &work.envelope.command {
         Command::RegisterBirth(it) | Command::BirthWithPin(it, _)
             if !it.birth_registration_place.is_of_tests() =>

@@ -168,4 +168,4 @@ pub trait AttachmentView: View {
     }
 }
 
-impl<V: View> AttachmentView for V {}
+impl<V: View + ?Sized> AttachmentView for V {}

@@ -56,7 +56,7 @@ impl ParentBar {
 }
 
 /// The bars of one record, oldest first.
-pub(crate) fn stored_bars(view: &impl View, child: PersonId) -> Result<Vec<ParentBar>, ViewFault> {
+pub(crate) fn stored_bars(view: &dyn View, child: PersonId) -> Result<Vec<ParentBar>, ViewFault> {
     Ok(
         match view.directory_value(&DirectoryKey::ParentBars(child))? {
             Some(DirectoryValue::ParentBars(bars)) => bars,
@@ -69,7 +69,7 @@ pub(crate) fn stored_bars(view: &impl View, child: PersonId) -> Result<Vec<Paren
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn parent_bars(view: &impl View, child: &PersonVersion) -> Result<Vec<ParentBar>, ViewFault> {
+pub fn parent_bars(view: &dyn View, child: &PersonVersion) -> Result<Vec<ParentBar>, ViewFault> {
     let all: Result<Vec<_>, _> = child
         .all_records()
         .map(|it| stored_bars(view, it))
@@ -81,7 +81,7 @@ pub fn parent_bars(view: &impl View, child: &PersonVersion) -> Result<Vec<Parent
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn kept_record(view: &impl View, id: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
+pub fn kept_record(view: &dyn View, id: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
     let record = view.version(id)?;
     let kept = record.as_ref().and_then(PersonVersion::merged_into);
     kept.map_or(Ok(record), |it| view.version(it))
@@ -101,7 +101,7 @@ pub(crate) fn holding(child: &PersonVersion, tie: Tie) -> Vec<PersonId> {
 /// # Errors
 /// The state cannot be read.
 pub fn has_parental_access(
-    view: &impl View,
+    view: &dyn View,
     parent: &PersonVersion,
     child: &PersonVersion,
     day: CalendarDate,

@@ -240,4 +240,4 @@ pub trait MoveView: DirectoryView {
     }
 }
 
-impl<V: View> MoveView for V {}
+impl<V: View + ?Sized> MoveView for V {}

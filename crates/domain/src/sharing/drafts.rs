@@ -200,4 +200,4 @@ pub trait DraftView: View {
     }
 }
 
-impl<V: View> DraftView for V {}
+impl<V: View + ?Sized> DraftView for V {}

@@ -15,8 +15,8 @@ pub(crate) struct Deltas(Vec<(RowKey, Cell, i32)>);
 
 impl Deltas {
     /// The changes that one command causes. `versions` pairs each new version with its predecessor.
-    pub(crate) fn of_command<'a, V: View>(
-        work: &Work<'_, V>,
+    pub(crate) fn of_command<'a>(
+        work: &Work<'_>,
         versions: impl Iterator<Item = (Option<&'a PersonVersion>, &'a PersonVersion)>,
         mutations: &'a [Mutation],
     ) -> Result<Self, ViewFault> {
@@ -75,7 +75,7 @@ impl Deltas {
 
     fn follow(
         &mut self,
-        view: &impl View,
+        view: &dyn View,
         census: Census,
         before: Option<&PersonVersion>,
         after: &PersonVersion,
@@ -100,7 +100,7 @@ impl Deltas {
     /// card. `history` is newest first.
     pub(crate) fn recount(
         &mut self,
-        view: &impl View,
+        view: &dyn View,
         history: &[PersonVersion],
         target: FeatureLevel,
     ) -> Result<(), ViewFault> {
@@ -115,7 +115,7 @@ impl Deltas {
     }
 
     /// Reads and rewrites only the rows with a net change.
-    pub(crate) fn finish(mut self, view: &impl View) -> Result<Vec<Mutation>, ViewFault> {
+    pub(crate) fn finish(mut self, view: &dyn View) -> Result<Vec<Mutation>, ViewFault> {
         self.0.sort_unstable();
         let cells = self
             .0

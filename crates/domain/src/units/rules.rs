@@ -4,13 +4,12 @@ use crate::engine::command::rejection::Rejection;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::View;
 use crate::law::policy::Resource;
 use crate::units::{Reform, ReformNumber, ReformRecord, UnitFault, UnitProblem};
 use crate::values::limits::{REFORM_AHEAD_DAYS_MAX, UNIT_FAULTS_MAX};
 use crate::{Accepted, AreaCode, EntryRef, Mutation, RevertRule, WithdrawReform};
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, reform: &Reform) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::Units) {
         return Ok(Err(rejection));
     }
@@ -57,7 +56,7 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, reform: &Reform) -> Decided {
     Ok(Ok(Change::of_units(record, after)))
 }
 
-pub(crate) fn withdraw<V: View>(work: &Work<'_, V>, command: &WithdrawReform) -> Decided {
+pub(crate) fn withdraw(work: &Work<'_>, command: &WithdrawReform) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::Units) {
         return Ok(Err(rejection));
     }

@@ -9,7 +9,7 @@ use crate::cards::{
 };
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::{PersonVersion, Principal, Timestamp, View, ViewFault};
+use crate::{PersonVersion, Principal, Timestamp, ViewFault};
 
 /// A file with this many findings takes no further capture or holder check.
 const FINDINGS_MAX: usize = 100;
@@ -19,8 +19,8 @@ const HOLDER_MATCH_MS: i64 = 3_600_000;
 const HOLDER_CLEARANCE_MS: i64 = 7 * 24 * 3_600_000;
 
 /// The biometric rule that forbids an otherwise valid step, if any.
-pub(super) fn gate<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn gate(
+    work: &Work<'_>,
     step: &CardStep,
     person: &PersonVersion,
     card: &Card,
@@ -76,9 +76,9 @@ fn is_excused_by_age(card: &Card) -> bool {
 }
 
 /// Lists a new capture for enrolment and voids the previous capture's result.
-pub(super) fn enrol<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+pub(super) fn enrol(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     card: &mut Card,
 ) -> Result<(), ViewFault> {
     let number = work.view.capture_count()? + 1;
@@ -107,8 +107,8 @@ pub(super) fn enrol<V: View>(
     Ok(())
 }
 
-pub(super) fn record_screening<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn record_screening(
+    work: &Work<'_>,
     person: &PersonVersion,
     card: &mut Card,
     result: &MatchResult,
@@ -132,8 +132,8 @@ pub(super) fn record_screening<V: View>(
     Ok(card.state)
 }
 
-pub(super) fn record_late_hits<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn record_late_hits(
+    work: &Work<'_>,
     card: &mut Card,
     result: &MatchResult,
 ) -> Result<CardState, CardRule> {
@@ -144,8 +144,8 @@ pub(super) fn record_late_hits<V: View>(
     Ok(card.state)
 }
 
-pub(super) fn record_holder<V>(
-    work: &Work<'_, V>,
+pub(super) fn record_holder(
+    work: &Work<'_>,
     card: &mut Card,
     result: &MatchResult,
 ) -> Result<CardState, CardRule> {
@@ -162,7 +162,7 @@ pub(super) fn record_holder<V>(
 }
 
 /// Opens a finding about a capture, unless an earlier check of that capture has reported it.
-fn add_once<V: View>(work: &Work<'_, V>, card: &mut Card, round: u32, finding: &BiometricFinding) {
+fn add_once(work: &Work<'_>, card: &mut Card, round: u32, finding: &BiometricFinding) {
     let is_same = |it: &BiometricFinding| {
         (it.kind, it.other, it.round) == (finding.kind, finding.other, round)
     };
@@ -184,12 +184,12 @@ fn add(card: &mut Card, round: u32, finding: &BiometricFinding, officer: Option<
     }
 }
 
-fn later<V>(work: &Work<'_, V>, milliseconds: i64) -> Timestamp {
+fn later(work: &Work<'_>, milliseconds: i64) -> Timestamp {
     Timestamp(work.time.0.saturating_add(milliseconds))
 }
 
-pub(super) fn review<V>(
-    work: &Work<'_, V>,
+pub(super) fn review(
+    work: &Work<'_>,
     card: &mut Card,
     decision: ReviewDecision,
 ) -> Result<CardState, CardRule> {
@@ -227,9 +227,9 @@ pub(super) fn review<V>(
     })
 }
 
-pub(super) fn configure<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+pub(super) fn configure(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     settings: &CardSettings,
 ) -> Result<(), ViewFault> {
     let (mode, progress) = match (settings.enrolment, settings.matching) {

@@ -11,11 +11,11 @@ use crate::registers::rules::{Read, Restriction, by_restore, carried_reason};
 use crate::{Command, CommandName, Timestamp, VersionNumber};
 use imports::Imports;
 
-pub(super) fn find<V: Tables + 'static>(
-    own: &V,
-    later: &V,
+pub(super) fn find(
+    own: &dyn Tables,
+    later: &dyn Tables,
     since: Timestamp,
-) -> Read<Option<Restriction<V>>> {
+) -> Read<Option<Restriction>> {
     use CardState::{Cancelled, Held, Lost, Rejected, Replaced, Revoked};
     let (mut cards, mut imports) = (Vec::new(), Imports::default());
     let restricted = [Held, Replaced, Lost, Revoked, Rejected, Cancelled];
@@ -58,7 +58,7 @@ pub(super) fn find<V: Tables + 'static>(
     if signers.is_empty() && cards.is_empty() && imports.is_empty() {
         return Ok(None);
     }
-    Ok(Some(by_restore::<V>(move |view| {
+    Ok(Some(by_restore(move |view| {
         let mut all = commands(view, &cards, imports)?;
         for signer in &signers - &revoked_signers(view)? {
             let settings = CardSettings {
@@ -73,7 +73,7 @@ pub(super) fn find<V: Tables + 'static>(
 }
 
 /// Whether the voiding of its holder's record changed a file.
-fn was_voided(view: &impl Tables, card: &Card) -> Read<bool> {
+fn was_voided(view: &dyn Tables, card: &Card) -> Read<bool> {
     for version in (2..=card.version.get()).rev().map(VersionNumber) {
         if view.card_event(card.id, version)?.provenance.command == CommandName::VoidRecord {
             return Ok(true);
@@ -84,7 +84,7 @@ fn was_voided(view: &impl Tables, card: &Card) -> Read<bool> {
 
 /// `cards` are the final files of the discarded history, and whether each is on hold.
 fn commands(
-    view: &impl Tables,
+    view: &dyn Tables,
     cards: &[(Card, bool)],
     imports: Imports,
 ) -> Read<Vec<(String, Command)>> {

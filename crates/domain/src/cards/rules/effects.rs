@@ -12,13 +12,13 @@ use crate::engine::rules::work::Work;
 use crate::person::state::reading::card_residence;
 use crate::registers::rules::Changed;
 use crate::{
-    CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber, View,
+    CountryCode, Mutation, PersonData, PersonField, PersonId, PersonVersion, VersionNumber,
     ViewFault,
 };
 
 /// Returns the card mutations that follow from new record versions.
-pub(super) fn follow_records<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn follow_records(
+    work: &Work<'_>,
     changed: &Changed<'_>,
 ) -> Result<Vec<Mutation>, ViewFault> {
     if !work.has(Feature::CardsFollowRecords) {
@@ -68,10 +68,7 @@ pub(super) fn follow_records<V: View>(
 }
 
 /// The kept record's card, if a merge brings a card that takes its place.
-fn displaced_card<V: View>(
-    work: &Work<'_, V>,
-    changed: &Changed<'_>,
-) -> Result<Option<Card>, ViewFault> {
+fn displaced_card(work: &Work<'_>, changed: &Changed<'_>) -> Result<Option<Card>, ViewFault> {
     for (_, closed) in changed {
         if let Some(kept) = closed
             .merged_into()
@@ -97,7 +94,7 @@ fn supersedes(newer: &Card, card: &Card) -> bool {
 }
 
 /// Whether a card has expired, or its signer has been revoked.
-fn has_lapsed<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool, ViewFault> {
+fn has_lapsed(work: &Work<'_>, card: &Card) -> Result<bool, ViewFault> {
     Ok(card.expires().is_some_and(|last| last < work.today())
         || has_revoked_signer(work.view, card)?)
 }
@@ -107,8 +104,8 @@ fn stored_cause(cause: CardCause, after: &PersonVersion) -> Option<CardCause> {
     Some(cause).filter(|_| !after.is_voided())
 }
 
-fn follow_application<V: View>(
-    writer: &mut Writer<'_, V>,
+fn follow_application(
+    writer: &mut Writer<'_>,
     latest: Option<Card>,
     after: &PersonVersion,
     cause: CardCause,
@@ -123,9 +120,9 @@ fn follow_application<V: View>(
     }
 }
 
-fn follow_card<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+fn follow_card(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     after: &PersonVersion,
     cause: CardCause,
     is_current: impl Fn(&Card) -> bool,
@@ -152,8 +149,8 @@ fn follow_card<V: View>(
 }
 
 /// Whether the last card of a record that is merged into `kept` becomes the person's last card.
-fn inherits<V: View>(
-    work: &Work<'_, V>,
+fn inherits(
+    work: &Work<'_>,
     kept: PersonId,
     card: &Card,
     is_current: impl Fn(&Card) -> bool,
@@ -177,9 +174,9 @@ fn inherits<V: View>(
 }
 
 /// Gives a record that is parted from `kept` the card and the application that the merge took.
-fn reopen<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+fn reopen(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     closed: &PersonVersion,
     kept: PersonId,
 ) -> Result<(), ViewFault> {
@@ -210,9 +207,9 @@ fn reopen<V: View>(
 
 /// Makes the newest card of the records that stay merged the person's. A merge or an import may
 /// have revoked it in favour of the parted record's card.
-fn choose_remaining<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+fn choose_remaining(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     parted: &PersonVersion,
     kept: &PersonVersion,
 ) -> Result<(), ViewFault> {
@@ -241,9 +238,9 @@ fn choose_remaining<V: View>(
 }
 
 /// Undoes a merge's effect on one file of `holder`.
-fn give_back<V: View>(
-    work: &Work<'_, V>,
-    writer: &mut Writer<'_, V>,
+fn give_back(
+    work: &Work<'_>,
+    writer: &mut Writer<'_>,
     card: &Card,
     holder: &PersonVersion,
 ) -> Result<(), ViewFault> {
@@ -269,10 +266,7 @@ fn give_back<V: View>(
 }
 
 /// The history entry by which a file entered its present state.
-pub(super) fn entered_state<V: View>(
-    work: &Work<'_, V>,
-    card: &Card,
-) -> Result<CardEvent, ViewFault> {
+pub(super) fn entered_state(work: &Work<'_>, card: &Card) -> Result<CardEvent, ViewFault> {
     let mut entered = work.view.card_event(card.id, card.version)?;
     for version in (1..card.version.get()).rev() {
         let event = work.view.card_event(card.id, VersionNumber(version))?;
@@ -357,8 +351,8 @@ fn application_after(card: &Card, person: &PersonVersion, cause: CardCause) -> C
 }
 
 /// A delivered card is revoked, or stays valid and is flagged while its identity fields differ.
-pub(super) fn card_after<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn card_after(
+    work: &Work<'_>,
     card: &Card,
     person: &PersonVersion,
     cause: CardCause,

@@ -13,15 +13,14 @@ use crate::cards::{
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work, history};
 use crate::{
-    Accepted, CalendarDate, CommandName, PersonId, PersonVersion, Pin, VersionNumber, View,
-    ViewFault,
+    Accepted, CalendarDate, CommandName, PersonId, PersonVersion, Pin, VersionNumber, ViewFault,
 };
 
 /// Bounds the work of one command. Removed imports count.
 const IMPORTS_MAX: usize = 50;
 
-pub(super) fn add<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn add(
+    work: &Work<'_>,
     person: &PersonVersion,
     pin: Pin,
     existing: &ExistingCard,
@@ -80,8 +79,8 @@ pub(super) fn add<V: View>(
     files.write(writer, made.person, made.card)
 }
 
-pub(super) fn remove<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn remove(
+    work: &Work<'_>,
     person: &PersonVersion,
     pin: Pin,
     issued: CalendarDate,
@@ -120,8 +119,8 @@ pub(super) fn remove<V: View>(
 }
 
 /// The newest version that the row describes, of the record that has or had the PIN.
-fn printed_version<V: View>(
-    work: &Work<'_, V>,
+fn printed_version(
+    work: &Work<'_>,
     person: &PersonVersion,
     pin: Pin,
     existing: &ExistingCard,
@@ -151,8 +150,8 @@ fn printed_version<V: View>(
     Ok(None)
 }
 
-fn conflict<V: View>(
-    work: &Work<'_, V>,
+fn conflict(
+    work: &Work<'_>,
     person: &PersonVersion,
     files: &[Card],
     pin: Pin,
@@ -197,7 +196,7 @@ fn conflict<V: View>(
         .find_map(|(rule, broken)| broken.then_some(rule)))
 }
 
-fn was_held_by_officer<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool, ViewFault> {
+fn was_held_by_officer(work: &Work<'_>, card: &Card) -> Result<bool, ViewFault> {
     for version in (2..=card.version.get()).map(VersionNumber) {
         if work.view.card_event(card.id, version)?.provenance.command == CommandName::HoldCard {
             return Ok(true);
@@ -207,15 +206,15 @@ fn was_held_by_officer<V: View>(work: &Work<'_, V>, card: &Card) -> Result<bool,
 }
 
 /// All files of a person, oldest first, each as stored and as the command leaves it.
-struct Files<'a, V> {
-    work: &'a Work<'a, V>,
+struct Files<'a> {
+    work: &'a Work<'a>,
     person: &'a PersonVersion,
     stored: Vec<Card>,
     after: Vec<Card>,
 }
 
-impl<'a, V: View> Files<'a, V> {
-    fn new(work: &'a Work<'a, V>, person: &'a PersonVersion, mut stored: Vec<Card>) -> Self {
+impl<'a> Files<'a> {
+    fn new(work: &'a Work<'a>, person: &'a PersonVersion, mut stored: Vec<Card>) -> Self {
         // Of two imports of one day, the card with the person's present PIN is the newer.
         stored.sort_by_key(|it| {
             let import = (it.applied, Some(it.pin) == person.pin, it.pin);
@@ -292,7 +291,7 @@ impl<'a, V: View> Files<'a, V> {
     /// Makes the newest card of these records the person's, and revokes those that cannot be valid.
     fn choose_current(
         &mut self,
-        writer: &mut Writer<'_, V>,
+        writer: &mut Writer<'_>,
         records: &[PersonId],
     ) -> Result<(), ViewFault> {
         let chosen = self
@@ -325,7 +324,7 @@ impl<'a, V: View> Files<'a, V> {
     }
 
     /// Links the record's files in order, retires all but its newest card, and stores the changes.
-    fn write(mut self, mut writer: Writer<'_, V>, record: PersonId, subject: CardId) -> Decided {
+    fn write(mut self, mut writer: Writer<'_>, record: PersonId, subject: CardId) -> Decided {
         let newest = self.newest(record).map(|it| it.id);
         let (mut previous, mut delivered) = (None, None);
         for card in self.after.iter_mut().filter(|it| it.person == record) {

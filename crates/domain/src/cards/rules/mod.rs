@@ -27,10 +27,10 @@ use crate::law::policy::Resource;
 use crate::person::state::reading::card_residence;
 use crate::{
     Accepted, AreaCode, CalendarDate, Domicile, PersonVersion, Pin, ProvinceCode, Rejection,
-    Timestamp, VersionNumber, View, ViewFault,
+    Timestamp, VersionNumber, ViewFault,
 };
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &CardCommand) -> Decided {
     if work.features.level < command.step.feature_level() {
         return refuse(CardRule::NotEnabled, None);
     }
@@ -152,8 +152,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &CardCommand) -> Deci
 }
 
 /// The hold that a release names, or else the card whose state explains the refusal.
-fn to_release<V: View>(
-    work: &Work<'_, V>,
+fn to_release(
+    work: &Work<'_>,
     command: &CardCommand,
     person: &PersonVersion,
 ) -> Result<Option<Card>, ViewFault> {
@@ -167,8 +167,8 @@ fn to_release<V: View>(
 
 /// Applies policy. The office that took the application, in `filed_in`, may finish it after the
 /// applicant moves.
-pub(crate) fn authorise<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn authorise(
+    work: &Work<'_>,
     command: &CardCommand,
     person: &PersonVersion,
     filed_in: Option<AreaCode>,
@@ -187,8 +187,8 @@ pub(crate) fn authorise<V: View>(
 }
 
 /// The province of an area, or without one, of the person's home.
-fn province<V>(
-    work: &Work<'_, V>,
+fn province(
+    work: &Work<'_>,
     area: Option<AreaCode>,
     person: &PersonVersion,
 ) -> Option<ProvinceCode> {
@@ -214,7 +214,7 @@ fn refuse(rule: CardRule, card: Option<&Card>) -> Decided {
     Ok(Err(Rejection::CardRefused { rule, state }))
 }
 
-fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround) -> Decided {
+fn open(work: &Work<'_>, person: &PersonVersion, ground: CardGround) -> Decided {
     let today = work.today();
     let pin = match eligible(person, today).and(person.pin.ok_or(CardRule::PinDue)) {
         Ok(pin) => pin,
@@ -256,8 +256,8 @@ fn open<V: View>(work: &Work<'_, V>, person: &PersonVersion, ground: CardGround)
 }
 
 /// The next file, not yet linked to the person's others.
-fn new_file<V: View>(
-    work: &Work<'_, V>,
+fn new_file(
+    work: &Work<'_>,
     person: &PersonVersion,
     pin: Pin,
     day: CalendarDate,
@@ -298,8 +298,8 @@ fn require(holds: bool, rule: CardRule) -> Result<(), CardRule> {
 }
 
 /// The transition table. Updates the file's details and returns its next state.
-fn advance<V: View>(
-    work: &Work<'_, V>,
+fn advance(
+    work: &Work<'_>,
     command: &CardCommand,
     person: &PersonVersion,
     card: &mut Card,
@@ -388,7 +388,7 @@ fn advance<V: View>(
     })
 }
 
-pub(crate) fn configure<V: View>(work: &Work<'_, V>, settings: &CardSettings) -> Decided {
+pub(crate) fn configure(work: &Work<'_>, settings: &CardSettings) -> Decided {
     if work.features.level < settings.feature_level() {
         return refuse(CardRule::NotEnabled, None);
     }

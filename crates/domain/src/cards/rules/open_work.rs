@@ -7,7 +7,7 @@ use crate::registers::rules::open_work::{
 };
 use crate::{PersonId, PersonVersion, Position, TaskKind, VersionNumber, View};
 
-pub(super) fn of(view: &impl View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
+pub(super) fn of(view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
     let (files, home, mut entries) = (view.files_of(person)?, home(person), Vec::new());
     for card in &files {
         let item = |day| WorkItem::new(WorkQueue::Cards(card.state), Some(day), card.id.0);
@@ -31,7 +31,7 @@ pub(super) fn of(view: &impl View, person: &PersonVersion) -> Read<Vec<WorkEntry
 }
 
 /// Whether a living person's PIN was replaced, and nothing shows that they know the new one.
-fn has_unused_pin(view: &impl View, person: &PersonVersion, files: &[Card]) -> Read<bool> {
+fn has_unused_pin(view: &dyn View, person: &PersonVersion, files: &[Card]) -> Read<bool> {
     if person.is_gone() || person.pin.is_none() || files.iter().any(|it| Some(it.pin) == person.pin)
     {
         return Ok(false);
@@ -51,15 +51,11 @@ fn has_unused_pin(view: &impl View, person: &PersonVersion, files: &[Card]) -> R
 
 /// Returns a record with the person's fingerprints, as confirmed by a reviewer, until an office
 /// reports the two as duplicates or marks this one as reviewed.
-pub fn fingerprint_duplicate(view: &impl View, person: &PersonVersion) -> Read<Option<PersonId>> {
+pub fn fingerprint_duplicate(view: &dyn View, person: &PersonVersion) -> Read<Option<PersonId>> {
     duplicate_in(view, person, &view.files_of(person)?)
 }
 
-fn duplicate_in(
-    view: &impl View,
-    person: &PersonVersion,
-    files: &[Card],
-) -> Read<Option<PersonId>> {
+fn duplicate_in(view: &dyn View, person: &PersonVersion, files: &[Card]) -> Read<Option<PersonId>> {
     for card in files {
         for finding in &card.checks.findings {
             if finding.kind == FindingKind::Duplicate

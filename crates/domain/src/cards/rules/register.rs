@@ -14,16 +14,16 @@ use crate::{
 
 pub(crate) struct Cards;
 
-impl<V: View> Register<V> for Cards {
+impl Register for Cards {
     fn name(&self) -> &'static str {
         "cards"
     }
 
-    fn void_obstacle(&self, view: &V, person: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, view: &dyn View, person: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok((!view.holds(person)?.is_empty()).then_some(VoidRule::CardHeld))
     }
 
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(work
             .view
             .files_of(person)?
@@ -32,7 +32,7 @@ impl<V: View> Register<V> for Cards {
     }
 
     /// An imported card is filed under the record whose PIN it bears, and so returns with it.
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         for card in view.files_of(kept)? {
             for version in (1..=card.version.get()).map(VersionNumber) {
                 let step = view.card_event(card.id, version)?.provenance;
@@ -48,14 +48,14 @@ impl<V: View> Register<V> for Cards {
         Ok(false)
     }
 
-    fn follow(&self, work: &Work<'_, V>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
+    fn follow(&self, work: &Work<'_>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
         effects
             .counted
             .extend(effects::follow_records(work, changed)?);
         Ok(())
     }
 
-    fn open_work(&self, view: &V, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
         open_work::of(view, person)
     }
 
@@ -66,10 +66,12 @@ impl<V: View> Register<V> for Cards {
         }
     }
 
-    fn carry(&self, own: &V, later: &V, since: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        since: Timestamp,
+    ) -> Read<Option<Restriction>> {
         carry::find(own, later, since)
     }
 
@@ -78,10 +80,7 @@ impl<V: View> Register<V> for Cards {
         Vec::new()
     }
 
-    fn verify(&self, _: &V, _: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, _: &dyn Tables, _: &mut Expect<'_>) -> Read<bool> {
         Ok(true)
     }
 }

@@ -7,18 +7,18 @@ use crate::cards::{
     Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard,
 };
 use crate::engine::rules::work::Work;
-use crate::{Mutation, VersionNumber, View, ViewFault};
+use crate::{Mutation, VersionNumber, ViewFault};
 
 /// Collects the card mutations of one command.
-pub(super) struct Writer<'a, V> {
-    work: &'a Work<'a, V>,
+pub(super) struct Writer<'a> {
+    work: &'a Work<'a>,
     mutations: Vec<Mutation>,
     /// Changes to counts, summed because one command can move several files.
     counts: BTreeMap<CardKey, i64>,
 }
 
-impl<'a, V: View> Writer<'a, V> {
-    pub(super) fn new(work: &'a Work<'a, V>) -> Self {
+impl<'a> Writer<'a> {
+    pub(super) fn new(work: &'a Work<'a>) -> Self {
         Self {
             work,
             mutations: Vec::new(),

@@ -8,7 +8,6 @@ use crate::engine::command::{Numbering, RegisterBirth};
 use crate::engine::event::EventKind;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::View;
 use crate::law::policy::of_birth;
 use crate::person::pin::{Contradiction, Pin};
 use crate::person::record::PersonData;
@@ -17,11 +16,7 @@ use crate::sharing::directory::DirectoryRule;
 use crate::sharing::rules::directory;
 use crate::values::date::BirthDate;
 
-pub(crate) fn decide<V: View>(
-    work: &Work<'_, V>,
-    command: &RegisterBirth,
-    reserved: Option<Pin>,
-) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &RegisterBirth, reserved: Option<Pin>) -> Decided {
     if let Err(rejection) = work.allowed(&of_birth(work.sent, &command.birth_registration_place)) {
         return Ok(Err(rejection));
     }

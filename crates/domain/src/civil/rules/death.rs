@@ -7,7 +7,6 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::View;
 use crate::law::policy::{self, Resource};
 use crate::person::record::Finding;
 use crate::person::rules::registration::death_fits;
@@ -15,7 +14,7 @@ use crate::person::version::PersonVersion;
 use crate::residence::rules::permanent;
 use crate::values::codes::{DeathKind, FindingCode, LifeStatus};
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &RecordDeath) -> Decided {
     let Some(current) = work.named(&command.whose)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -61,11 +60,7 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &RecordDeath) -> Deci
 }
 
 /// Nobody dies twice; a missing person may be found dead, and is not declared missing again.
-fn fits<V: View>(
-    work: &Work<'_, V>,
-    command: &RecordDeath,
-    current: &PersonVersion,
-) -> Result<(), Rejection> {
+fn fits(work: &Work<'_>, command: &RecordDeath, current: &PersonVersion) -> Result<(), Rejection> {
     work.allowed(&Resource::Death {
         data: &current.data,
         death: &command.death,

@@ -30,15 +30,15 @@ use crate::mistakes::revision::Standing;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
-    Pin, Rejection, RelatedPerson, VersionNumber, View, ViewFault,
+    Pin, Rejection, RelatedPerson, VersionNumber, ViewFault,
 };
 
 /// A record's position in [`Change::records`].
 pub(crate) type At = usize;
 
 /// A change while the families of its records are brought up to date.
-pub(crate) struct Family<'a, V> {
-    work: &'a Work<'a, V>,
+pub(crate) struct Family<'a> {
+    work: &'a Work<'a>,
     change: &'a mut Change,
     /// The number of records that the command itself changed. They come first.
     given: usize,
@@ -57,8 +57,8 @@ pub(crate) struct Family<'a, V> {
 }
 
 /// Adds the effects of a command on families, or refuses a value that the derivation overrules.
-pub(crate) fn follow<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn follow(
+    work: &Work<'_>,
     change: &mut Change,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     if change.records.is_empty() {
@@ -71,15 +71,15 @@ pub(crate) fn follow<V: View>(
 }
 
 /// Returns the change that makes a stored record equal to its derivation. It may have no records.
-pub(crate) fn repair<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
+pub(crate) fn repair(work: &Work<'_>, person: PersonId) -> Result<Change, ViewFault> {
     let mut change = Change::default();
     Family::new(work, &mut change).follow_record(person)?;
     Ok(change)
 }
 
 /// Like [`repair`], for only the value that a repair restores.
-pub(crate) fn restore<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn restore(
+    work: &Work<'_>,
     person: PersonId,
     repair: Repair,
 ) -> Result<Change, ViewFault> {
@@ -89,10 +89,7 @@ pub(crate) fn restore<V: View>(
 }
 
 /// Returns a stored version with the entered values in its data.
-pub(crate) fn opened<V: View>(
-    work: &Work<'_, V>,
-    version: &PersonVersion,
-) -> Result<PersonVersion, ViewFault> {
+pub(crate) fn opened(work: &Work<'_>, version: &PersonVersion) -> Result<PersonVersion, ViewFault> {
     let mut version = version.clone();
     if work.has(Feature::DerivedFamily) {
         entry::open(work, &mut version)?;
@@ -127,8 +124,8 @@ fn without_title(name: &PersonName) -> Option<PersonName> {
     PersonName::parse(rest).ok()
 }
 
-impl<'a, V: View> Family<'a, V> {
-    fn new(work: &'a Work<'a, V>, change: &'a mut Change) -> Self {
+impl<'a> Family<'a> {
+    fn new(work: &'a Work<'a>, change: &'a mut Change) -> Self {
         Self {
             work,
             given: change.records.len(),

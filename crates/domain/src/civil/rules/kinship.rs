@@ -5,7 +5,7 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
 use crate::{
     HouseholdVersion, Link, PersonId, PersonVersion, RelatedPerson, Relation, RelationToHead,
-    RelationshipRole as Role, View, ViewFault,
+    RelationshipRole as Role, ViewFault,
 };
 
 /// A person, parent or grandparent by birth.
@@ -60,7 +60,7 @@ impl<'a> Line<'a> {
     /// household the person has left.
     pub(crate) fn listed(
         mut self,
-        work: &Work<'_, impl View>,
+        work: &Work<'_>,
         household: Option<&HouseholdVersion>,
     ) -> Result<Self, ViewFault> {
         if !work.has(Feature::OneKinship) {
@@ -98,7 +98,7 @@ impl<'a> Line<'a> {
 
     /// Like [`Self::new`], with the stored records of the parents.
     pub(crate) fn read(
-        work: &Work<'_, impl View>,
+        work: &Work<'_>,
         person: &'a PersonVersion,
         by_name: bool,
     ) -> Result<Self, ViewFault> {
@@ -114,7 +114,7 @@ impl<'a> Line<'a> {
 
 /// Returns the relation and head that a record showed last, if an office has moved the person since.
 fn former_relation(
-    work: &Work<'_, impl View>,
+    work: &Work<'_>,
     person: &PersonVersion,
 ) -> Result<Option<(Relation, PersonId)>, ViewFault> {
     if person.official_residence().is_none() {

@@ -12,7 +12,7 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::Rule;
 use crate::law::policy::Resource;
 use crate::legacy;
@@ -25,7 +25,7 @@ use crate::values::codes::{FindingCode, Sex};
 use crate::values::limits::LINKS_MAX;
 use crate::values::places::Place;
 
-pub(crate) fn make<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> Decided {
+pub(crate) fn make(work: &Work<'_>, command: &LinkPersons) -> Decided {
     let (one, other) = match both(
         work,
         &command.pin,
@@ -117,7 +117,7 @@ fn confirmed(
     Some([at, half_of(one, &one.links[at], other)?])
 }
 
-pub(crate) fn end<V: View>(work: &Work<'_, V>, command: &EndLink) -> Decided {
+pub(crate) fn end(work: &Work<'_>, command: &EndLink) -> Decided {
     let (one, other) = match both(work, &command.pin, &command.other, false)? {
         Ok(couple) => couple,
         Err(rejection) => return Ok(Err(rejection)),
@@ -212,8 +212,8 @@ fn both_changed(
 }
 
 /// Both persons, where the actor may link them or part them.
-fn both<V: View>(
-    work: &Work<'_, V>,
+fn both(
+    work: &Work<'_>,
     pin: &Pin,
     other: &Pin,
     abroad: bool,
@@ -255,8 +255,8 @@ pub(crate) const fn ended(bond: RelationshipKind) -> EventKind {
 
 /// Links a newborn to the parents whom the birth names by number, in their records as well. Gives those, as they were and as they are to be. A number that
 /// leads to nobody who could be meant links nobody, and is found: one wrong digit must not make a stranger a father.
-pub(crate) fn to_parents<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn to_parents(
+    work: &Work<'_>,
     birth: &RegisterBirth,
     child: &mut PersonVersion,
 ) -> Result<Vec<Couple>, ViewFault> {

@@ -9,7 +9,7 @@ use crate::engine::command::LinkPersons;
 use crate::engine::command::provenance::{DocumentKind, SourceDocument};
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::{Rule, years_at_most};
 use crate::person::version::PersonVersion;
 use crate::values::codes::{FindingCode, MaritalStatus, Sex};
@@ -20,8 +20,8 @@ use crate::values::places::Place;
 const RELATIVES_YEARS: u16 = 2;
 
 /// Two persons who are to be linked, with what their law needs.
-struct Case<'a, V> {
-    work: &'a Work<'a, V>,
+struct Case<'a> {
+    work: &'a Work<'a>,
     command: &'a LinkPersons,
     /// The child or ward; of a marriage either of the two.
     one: &'a PersonVersion,
@@ -35,8 +35,8 @@ struct Case<'a, V> {
 ///
 /// # Errors
 /// The rules that forbid the link; or, outside, that the state could not be read.
-pub(crate) fn judge<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn judge(
+    work: &Work<'_>,
     command: &LinkPersons,
     one: &PersonVersion,
     other: &PersonVersion,
@@ -71,8 +71,8 @@ pub(crate) fn judge<V: View>(
 }
 
 /// Whether a broken rule is due to one of the two. A rule about the pair is due to both.
-pub(crate) fn is_due_to<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn is_due_to(
+    work: &Work<'_>,
     command: &LinkPersons,
     rule: Rule,
     [one, other]: [&PersonVersion; 2],
@@ -105,7 +105,7 @@ pub(crate) fn is_due_to<V: View>(
 
 /// Whether an office decides today, and does not enter what has happened: by a paper of another country, by an older certificate, or by an extract or a court's
 /// decision about an earlier day.
-fn decides<V: View>(work: &Work<'_, V>, command: &LinkPersons) -> bool {
+fn decides(work: &Work<'_>, command: &LinkPersons) -> bool {
     let (document, today) = (&work.envelope.head.document, work.today());
     let certifies = matches!(
         document.kind,
@@ -128,7 +128,7 @@ pub(crate) fn is_under(rule: Rule, person: &PersonVersion, day: CalendarDate) ->
         .is_some_and(|article| age < article.years_of(person.data.sex))
 }
 
-impl<V: View> Case<'_, V> {
+impl Case<'_> {
     /// Notes a rule that is broken, if it was in force.
     fn check(&mut self, rule: Rule, broken: bool) {
         if broken && rule.on(self.command.date).is_some() {

@@ -2,7 +2,7 @@
 
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::{PersonData, PersonName, PersonVersion, RelatedPerson, Sex, View, ViewFault};
+use crate::{PersonData, PersonName, PersonVersion, RelatedPerson, Sex, ViewFault};
 
 /// The item for a father or a mother. None for a parent who is on record as neither: the link alone tells of that one.
 pub(crate) fn parent(data: &mut PersonData, sex: Sex) -> Option<&mut Option<RelatedPerson>> {
@@ -26,8 +26,8 @@ pub(crate) fn of(person: &PersonVersion) -> RelatedPerson {
 }
 
 /// Whether an item can mean that person: by number, and where it has none, by name.
-pub(crate) fn means<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn means(
+    work: &Work<'_>,
     item: &RelatedPerson,
     person: &PersonVersion,
 ) -> Result<bool, ViewFault> {
@@ -46,10 +46,6 @@ pub(crate) fn names_agree(one: &PersonName, other: &PersonName) -> bool {
 }
 
 /// Whether they are called alike.
-pub(crate) fn same_name<V>(
-    work: &Work<'_, V>,
-    item: &RelatedPerson,
-    person: &PersonVersion,
-) -> bool {
+pub(crate) fn same_name(work: &Work<'_>, item: &RelatedPerson, person: &PersonVersion) -> bool {
     item.name.matches(&person.data.name, work.features.level)
 }

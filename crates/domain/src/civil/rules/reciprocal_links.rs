@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::civil::link::{Link, RelationshipRole};
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::person::version::PersonVersion;
 
 use crate::values::ids::PersonId;
@@ -88,9 +88,9 @@ impl Others {
         self.0.remove(0).1
     }
 
-    pub(crate) fn of<V: View>(
+    pub(crate) fn of(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         person: PersonId,
     ) -> Result<&mut PersonVersion, ViewFault> {
         let known = self

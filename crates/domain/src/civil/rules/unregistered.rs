@@ -15,7 +15,7 @@ use crate::{
     BirthDate, CalendarDate, Command, CountryCode, Death, DeathKind, EndNamedMarriage, EventKind,
     Finding, FindingCode, LinkEnding, LinkPersons, MaritalStatus, NameForeigner, Nationalities,
     Numbering, PersonData, PersonId, PersonName, PersonVersion, Pin, RecordUnidentifiedDeath,
-    Rejection, RelationshipKind, RelationshipRole, Sex, View, ViewFault,
+    Rejection, RelationshipKind, RelationshipRole, Sex, ViewFault,
 };
 
 /// What policy judges: the registered person's home, and whether another country is concerned.
@@ -35,8 +35,8 @@ pub(crate) fn judged<'a>(
     }
 }
 
-fn subject<V: View>(
-    work: &Work<'_, V>,
+fn subject(
+    work: &Work<'_>,
     pin: &Pin,
     date: CalendarDate,
 ) -> Result<Result<PersonVersion, Rejection>, ViewFault> {
@@ -52,7 +52,7 @@ fn subject<V: View>(
     Ok(allowed.map(|()| current))
 }
 
-pub(crate) fn name_foreigner<V: View>(work: &Work<'_, V>, command: &NameForeigner) -> Decided {
+pub(crate) fn name_foreigner(work: &Work<'_>, command: &NameForeigner) -> Decided {
     let current = match subject(work, &command.pin, command.date)? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -113,7 +113,7 @@ pub(crate) fn name_foreigner<V: View>(work: &Work<'_, V>, command: &NameForeigne
     Ok(Ok(Change::new(Vec::new(), Some(&current), version, event)))
 }
 
-pub(crate) fn end_marriage<V: View>(work: &Work<'_, V>, command: &EndNamedMarriage) -> Decided {
+pub(crate) fn end_marriage(work: &Work<'_>, command: &EndNamedMarriage) -> Decided {
     let current = match subject(work, &command.pin, command.date)? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -174,10 +174,7 @@ pub(crate) fn end_marriage<V: View>(work: &Work<'_, V>, command: &EndNamedMarria
     )))
 }
 
-pub(crate) fn record_death<V: View>(
-    work: &Work<'_, V>,
-    command: &RecordUnidentifiedDeath,
-) -> Decided {
+pub(crate) fn record_death(work: &Work<'_>, command: &RecordUnidentifiedDeath) -> Decided {
     if let Err(rejection) = work.allowed(&Resource::BirthPlace(&command.place)) {
         return Ok(Err(rejection));
     }

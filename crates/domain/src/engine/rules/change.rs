@@ -8,7 +8,7 @@ use crate::person::rules::findings;
 use crate::residence::rules::households::Households;
 use crate::{
     Accepted, Counters, EventKind, MadeVersion, Mutation, PersonId, PersonVersion, Pin,
-    ReformRecord, ShortStay, Units, View, ViewFault,
+    ReformRecord, ShortStay, Units, ViewFault,
 };
 
 /// A new version of a record, and the one that it follows.
@@ -148,7 +148,7 @@ impl Change {
     /// Returns the answer and all mutations.
     pub(crate) fn finish(
         mut self,
-        work: &Work<'_, impl View>,
+        work: &Work<'_>,
         counters: &mut Counters,
     ) -> Result<(Accepted, Vec<Mutation>), ViewFault> {
         if let (Some(after), Some(accepted)) = (&self.finished, &self.accepted) {

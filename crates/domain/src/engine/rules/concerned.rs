@@ -34,7 +34,7 @@ impl Command {
 /// # Errors
 /// The state could not be read.
 pub fn persons_concerned(
-    view: &impl View,
+    view: &dyn View,
     context: &ApplyContext,
     envelope: &Envelope,
     rejection: &Rejection,
@@ -77,8 +77,8 @@ pub fn persons_concerned(
     Ok(found)
 }
 
-fn breaks<V: View>(
-    work: &Work<'_, V>,
+fn breaks(
+    work: &Work<'_>,
     rule: Rule,
     persons: &[PersonVersion],
     at: usize,
@@ -113,12 +113,7 @@ fn breaks<V: View>(
     })
 }
 
-fn is_about<V: View>(
-    work: &Work<'_, V>,
-    rejection: &Rejection,
-    persons: &[PersonVersion],
-    at: usize,
-) -> bool {
+fn is_about(work: &Work<'_>, rejection: &Rejection, persons: &[PersonVersion], at: usize) -> bool {
     let (person, command) = (&persons[at], &work.envelope.command);
     let joins = matches!(command, Command::JoinHousehold(_) | Command::RequestMove(_));
     let is_host = command.judged_with().is_some() && at + 1 == persons.len();

@@ -18,7 +18,7 @@ use crate::values::limits::{KEY_WINDOW_MS, KEYS_DROPPED_BEYOND_COMMANDS};
 /// # Errors
 /// The state could not be read; the node must stop.
 pub fn expire(
-    view: &impl View,
+    view: &dyn View,
     stamp: Timestamp,
     commands: usize,
 ) -> Result<Vec<Mutation>, ViewFault> {

@@ -76,7 +76,7 @@ pub struct ApplyContext {
 /// # Errors
 /// The state could not be read; the node must stop.
 pub fn apply(
-    view: &impl View,
+    view: &dyn View,
     context: &ApplyContext,
     envelope: &Envelope,
 ) -> Result<Transition, ViewFault> {
@@ -89,7 +89,7 @@ pub fn apply(
 
 /// Applies a command under a dated `key`. With a `refusal`, the command is only audited.
 fn apply_dated(
-    view: &impl View,
+    view: &dyn View,
     context: &ApplyContext,
     sent: &Envelope,
     key: IdempotencyKey,
@@ -149,8 +149,8 @@ fn unwrapped(sent: &Envelope, key: IdempotencyKey) -> Cow<'_, Envelope> {
 }
 
 /// Decides a new command, or audits the answer to a known one.
-fn conclude<V: View>(
-    work: &Work<'_, V>,
+fn conclude(
+    work: &Work<'_>,
     context: &ApplyContext,
     known: Known,
 ) -> Result<Transition, ViewFault> {
@@ -171,7 +171,7 @@ fn conclude<V: View>(
 }
 
 /// This rule starts with the migration, so that no migrated record gains a misread place.
-fn with_dated_places<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, ViewFault> {
+fn with_dated_places(work: &Work<'_>) -> Result<Option<Envelope>, ViewFault> {
     if !work.has(Feature::DatedPlaces) {
         return Ok(None);
     }
@@ -193,10 +193,7 @@ fn with_dated_places<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, Vi
 }
 
 /// Decides a command under a key that is not known yet, and keeps what was decided.
-fn decide_new<V: View>(
-    work: &Work<'_, V>,
-    context: &ApplyContext,
-) -> Result<Transition, ViewFault> {
+fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, ViewFault> {
     let &Work {
         envelope,
         time,
@@ -315,7 +312,7 @@ pub(crate) fn is_upgrade(version: &crate::PersonVersion) -> bool {
 }
 
 /// An outcome decided here and now.
-pub(crate) fn outcome<V>(work: &Work<'_, V>, result: Result<Accepted, Rejection>) -> Outcome {
+pub(crate) fn outcome(work: &Work<'_>, result: Result<Accepted, Rejection>) -> Outcome {
     Outcome {
         result,
         position: work.position,
@@ -325,8 +322,8 @@ pub(crate) fn outcome<V>(work: &Work<'_, V>, result: Result<Accepted, Rejection>
 }
 
 /// What is kept of an outcome. `asked`: law and document carried the command, so that policy was asked.
-pub(crate) fn verdict<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn verdict(
+    work: &Work<'_>,
     outcome: &Outcome,
     asked: bool,
 ) -> Result<Verdict, ViewFault> {
@@ -408,8 +405,8 @@ pub(crate) fn verdict<V: View>(
 }
 
 /// The version of the subject's record that policy judged.
-pub(crate) fn judged_subject<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn judged_subject(
+    work: &Work<'_>,
 ) -> Result<Option<(PersonId, VersionNumber)>, ViewFault> {
     let subject = work.envelope.command.subject();
     let judged = subject.map(|subject| work.named(&subject)).transpose()?;
@@ -419,9 +416,7 @@ pub(crate) fn judged_subject<V: View>(
 }
 
 /// The record of the other one whom policy judges, too.
-fn judged_other<V: View>(
-    work: &Work<'_, V>,
-) -> Result<Option<(PersonId, VersionNumber)>, ViewFault> {
+fn judged_other(work: &Work<'_>) -> Result<Option<(PersonId, VersionNumber)>, ViewFault> {
     let Some(whose) = work.envelope.command.judged_with() else {
         return Ok(None);
     };
@@ -484,10 +479,7 @@ fn carried_by_law(envelope: &Envelope) -> Result<(), Rejection> {
 }
 
 /// The person whom a command was about, refused or not: whose number it names, or who holds what it asks for.
-fn concerned<V: View>(
-    work: &Work<'_, V>,
-    outcome: &Outcome,
-) -> Result<Option<PersonId>, ViewFault> {
+fn concerned(work: &Work<'_>, outcome: &Outcome) -> Result<Option<PersonId>, ViewFault> {
     let &Work { view, envelope, .. } = work;
     let rejection = match &outcome.result {
         Ok(accepted) => return Ok(accepted.person()),

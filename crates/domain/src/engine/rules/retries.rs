@@ -14,7 +14,7 @@ use crate::engine::command::outcome::{
 };
 use crate::engine::command::rejection::Rejection;
 use crate::engine::gates::Feature;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::mistakes::rules::annulment;
 use crate::person::rules::findings;
@@ -35,7 +35,7 @@ pub(crate) enum Known {
     Decided(Outcome),
 }
 
-pub(crate) fn look_up<V: View>(work: &Work<'_, V>) -> Result<Known, ViewFault> {
+pub(crate) fn look_up(work: &Work<'_>) -> Result<Known, ViewFault> {
     let (principal, key) = (&work.envelope.actor.principal, &work.envelope.key);
     // By the key's own age, not by what is stored: how far dropping has come changes no answer.
     let (standing, guard) = (key.standing(work.time), work.features.time);
@@ -82,8 +82,8 @@ pub(crate) fn look_up<V: View>(work: &Work<'_, V>) -> Result<Known, ViewFault> {
 }
 
 /// The first outcome, put together from what is stored, and what policy judged then.
-fn first_outcome<V: View>(
-    work: &Work<'_, V>,
+fn first_outcome(
+    work: &Work<'_>,
     stored: StoredOutcome,
 ) -> Result<(Outcome, AuthorisedScope), ViewFault> {
     let replayed = |result, position, time| Outcome {
@@ -190,8 +190,8 @@ fn first_outcome<V: View>(
 }
 
 /// Policy on the actor as it is now, and on what was judged the first time, on that day.
-fn allowed_again<V: View>(
-    work: &Work<'_, V>,
+fn allowed_again(
+    work: &Work<'_>,
     judged: AuthorisedScope,
     outcome: &Outcome,
 ) -> Result<Result<(), Rejection>, ViewFault> {
@@ -262,8 +262,8 @@ fn allowed_again<V: View>(
 }
 
 /// What policy judges of a command about one person, or about several of whom the first says enough.
-fn of_one<'a, V>(
-    work: &Work<'a, V>,
+fn of_one<'a>(
+    work: &Work<'a>,
     judged: Option<&'a PersonVersion>,
     day: CalendarDate,
 ) -> Resource<'a> {

@@ -13,7 +13,7 @@ use crate::{
 /// # Errors
 /// The state cannot be read.
 pub fn dated_key(
-    view: &impl View,
+    view: &dyn View,
     principal: &Principal,
     key: IdempotencyKey,
 ) -> Result<Option<IdempotencyKey>, ViewFault> {
@@ -25,7 +25,7 @@ pub fn dated_key(
 }
 
 pub(crate) fn apply(
-    view: &impl View,
+    view: &dyn View,
     context: &ApplyContext,
     sent: &Envelope,
 ) -> Result<Transition, ViewFault> {

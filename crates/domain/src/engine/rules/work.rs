@@ -30,8 +30,8 @@ use crate::values::ids::{HouseholdId, PersonId, Position, Timestamp, VersionNumb
 pub(crate) type Decided = Result<Result<Change, Rejection>, ViewFault>;
 
 /// A command with the state that it found.
-pub(crate) struct Work<'a, V> {
-    pub(crate) view: &'a V,
+pub(crate) struct Work<'a> {
+    pub(crate) view: &'a dyn View,
     /// The command to decide: unwrapped, with a dated key and dated places.
     pub(crate) envelope: &'a Envelope,
     /// The envelope as the log has it.
@@ -46,9 +46,9 @@ pub(crate) struct Work<'a, V> {
     pub(crate) since: Option<CalendarDate>,
 }
 
-impl<'a, V: View> Work<'a, V> {
+impl<'a> Work<'a> {
     /// The same work, of a command that changes the record from another day on: for one, that of what it takes back.
-    pub(crate) fn counting_from(&self, since: Option<CalendarDate>) -> Work<'a, V> {
+    pub(crate) fn counting_from(&self, since: Option<CalendarDate>) -> Work<'a> {
         Work { since, ..*self }
     }
 
@@ -324,7 +324,7 @@ impl<'a, V: View> Work<'a, V> {
 }
 
 /// All versions of a record, newest first.
-pub(crate) fn history(view: &impl View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
+pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
     let mut versions = Vec::from_iter(view.version(person)?);
     for number in (1..versions.first().map_or(0, |newest| newest.version.get())).rev() {
         versions.extend(view.version_at(person, VersionNumber(number))?);

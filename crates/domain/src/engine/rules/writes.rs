@@ -11,7 +11,7 @@ use crate::statistics::rules::Deltas;
 use crate::statistics::state::census::Census;
 use crate::{
     Counters, Event, EventKind, EventSequence, Features, Locality, Mutation, NameKey, PersonId,
-    PersonVersion, Task, VersionNumber, View, ViewFault,
+    PersonVersion, Task, VersionNumber, ViewFault,
 };
 
 /// The mutations of one command while they are collected.
@@ -205,7 +205,7 @@ impl Writes {
     /// Adds the indexes, counts and events, and returns all mutations.
     pub(crate) fn finish(
         self,
-        work: &Work<'_, impl View>,
+        work: &Work<'_>,
         counters: &mut Counters,
     ) -> Result<Vec<Mutation>, ViewFault> {
         let &Work {

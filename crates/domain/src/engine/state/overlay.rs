@@ -235,16 +235,16 @@ impl Changes {
 ///
 /// Any grouping of the same log into batches gives the same bytes: that is the contract with the store.
 #[derive(Debug)]
-pub struct OverlayView<'a, V: ?Sized> {
-    base: &'a V,
+pub struct OverlayView<'a> {
+    base: &'a dyn View,
     changes: Changes,
     decoded: Mutex<Decoded>,
     households: Mutex<BTreeMap<(HouseholdId, Option<VersionNumber>), HouseholdVersion>>,
 }
 
-impl<'a, V: View + ?Sized> OverlayView<'a, V> {
+impl<'a> OverlayView<'a> {
     /// A view without changes yet.
-    pub fn new(base: &'a V) -> Self {
+    pub fn new(base: &'a dyn View) -> Self {
         Self {
             base,
             changes: Changes::default(),
@@ -337,7 +337,7 @@ impl<'a, V: View + ?Sized> OverlayView<'a, V> {
     }
 }
 
-impl<V: View + ?Sized> View for OverlayView<'_, V> {
+impl View for OverlayView<'_> {
     fn directory_value(&self, key: &DirectoryKey) -> Result<Option<DirectoryValue>, ViewFault> {
         match self.changes.directory.get(key) {
             Some(value) => Ok(value.clone()),

@@ -17,14 +17,14 @@ use crate::{
 
 /// Passes every read to another view, and notes the persons whose versions are read.
 #[derive(Debug)]
-pub struct Recording<'a, V> {
-    view: &'a V,
+pub struct Recording<'a> {
+    view: &'a dyn View,
     persons: RefCell<BTreeSet<PersonId>>,
 }
 
-impl<'a, V> Recording<'a, V> {
+impl<'a> Recording<'a> {
     /// Starts with no persons.
-    pub const fn new(view: &'a V) -> Self {
+    pub const fn new(view: &'a dyn View) -> Self {
         Self {
             view,
             persons: RefCell::new(BTreeSet::new()),
@@ -46,7 +46,7 @@ macro_rules! forward {
 }
 
 #[deny(clippy::missing_trait_methods)]
-impl<V: View> View for Recording<'_, V> {
+impl View for Recording<'_> {
     fn version(&self, person: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
         self.persons.borrow_mut().insert(person);
         self.view.version(person)

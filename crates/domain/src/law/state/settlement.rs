@@ -8,7 +8,7 @@ use crate::{CalendarDate, Command, Envelope, PersonData, PersonVersion, UnitsOn,
 /// Whether a command only puts an unsettled home into one of its ward's successors, in the
 /// registrar's own area. That needs no consent from the successor that counts the person so far.
 pub(crate) fn settles(
-    view: &impl View,
+    view: &dyn View,
     units: UnitsOn<'_>,
     envelope: &Envelope,
     person: &PersonVersion,

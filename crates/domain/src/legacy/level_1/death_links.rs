@@ -4,11 +4,11 @@ use super::relative_fields;
 use crate::civil::rules::death_links::{died, is_taken};
 use crate::civil::rules::reciprocal_links::{Couple, Others, half_of, overlaps};
 use crate::engine::rules::work::Work;
-use crate::{FindingCode, LinkEnd, LinkEnding, PersonVersion, View, ViewFault};
+use crate::{FindingCode, LinkEnd, LinkEnding, PersonVersion, ViewFault};
 
 /// Ends what ends with a life, in the record of the dead and in those of the others. Gives the latter, as they were and as they are to be.
-pub(crate) fn end_with_life<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn end_with_life(
+    work: &Work<'_>,
     dead: &mut PersonVersion,
 ) -> Result<Vec<Couple>, ViewFault> {
     let Some(date) = died(dead) else {
@@ -49,8 +49,8 @@ pub(crate) fn end_with_life<V: View>(
 /// Restores a marriage unless either spouse has remarried (Law 52/2014/QH13 Art. 67), and a
 /// guardianship unless another guardian has taken over. `dead` is the version with the death.
 /// Returns the old and new versions of the other records.
-pub(crate) fn restore<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn restore(
+    work: &Work<'_>,
     dead: &PersonVersion,
     returned: &mut PersonVersion,
 ) -> Result<Vec<Couple>, ViewFault> {
@@ -102,7 +102,7 @@ pub(crate) fn restore<V: View>(
 
 impl Others {
     /// Rechecks which of these persons' marriages overlap, and updates the finding in both records.
-    pub(crate) fn judge_marriages<V: View>(&mut self, work: &Work<'_, V>) -> Result<(), ViewFault> {
+    pub(crate) fn judge_marriages(&mut self, work: &Work<'_>) -> Result<(), ViewFault> {
         for whose in 0..self.0.len() {
             let (before, mut after) = self.0[whose].clone();
             for at in 0..before.links.len() {

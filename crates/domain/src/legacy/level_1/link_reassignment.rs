@@ -8,7 +8,7 @@ use crate::civil::rules::death_links::{by_death, died, is_taken};
 use crate::civil::rules::naming::means;
 use crate::civil::rules::reciprocal_links::{Others, half_of};
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::mistakes::rules::merged_links::{
     ended_before, has_moved, is_same, link_of, moved, moved_by_closing,
 };
@@ -16,8 +16,8 @@ use crate::person::version::PersonVersion;
 use crate::values::ids::VersionNumber;
 
 /// Makes each link of the closed record one of the record that stays, unless that has it already.
-pub(crate) fn move_links<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn move_links(
+    work: &Work<'_>,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
     theirs: &mut PersonVersion,
@@ -66,8 +66,8 @@ pub(crate) fn move_links<V: View>(
 }
 
 /// Gives the links that moved back to the record that was closed, with what has happened to them since. `merged` is the version of the other record that got them.
-pub(crate) fn put_back<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn put_back(
+    work: &Work<'_>,
     merged: VersionNumber,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
@@ -151,8 +151,8 @@ pub(crate) fn put_back<V: View>(
 }
 
 /// Whoever a form had named before the merger, where that had put somebody else, and is not known to be it no more.
-pub(crate) fn name_as_before<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn name_as_before(
+    work: &Work<'_>,
     merged: VersionNumber,
     ours: &mut PersonVersion,
 ) -> Result<(), ViewFault> {
@@ -196,8 +196,8 @@ pub(crate) fn name_as_before<V: View>(
 }
 
 /// Patches the kept record of a parting for the links that have changed since the merge.
-pub(crate) fn follow_later_links<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn follow_later_links(
+    work: &Work<'_>,
     merged: VersionNumber,
     kept: &PersonVersion,
     ours: &mut PersonVersion,

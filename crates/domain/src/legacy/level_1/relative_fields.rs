@@ -7,7 +7,7 @@ use crate::civil::rules::naming::{means, of, parent};
 use crate::engine::rules::work::Work;
 use crate::{
     CalendarDate, Link, LinkEnding, MaritalStatus, PersonVersion, RelatedPerson, RelationshipRole,
-    Sex, VersionNumber, View, ViewFault,
+    Sex, VersionNumber, ViewFault,
 };
 
 /// Writes down whom a new link leads to, where the record has an item for that.
@@ -46,8 +46,8 @@ pub(crate) fn copy_named(version: &mut PersonVersion, from: &PersonVersion, link
 }
 
 /// Whether a record names that person where a link of that tie would.
-pub(crate) fn names<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn names(
+    work: &Work<'_>,
     version: &PersonVersion,
     other: &PersonVersion,
     tie: RelationshipRole,
@@ -68,8 +68,8 @@ pub(crate) fn names<V: View>(
 }
 
 /// Takes away whom a link has led to that holds no more, unless the record names somebody else by now.
-pub(crate) fn forget<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn forget(
+    work: &Work<'_>,
     version: &mut PersonVersion,
     other: &PersonVersion,
     tie: RelationshipRole,
@@ -115,8 +115,8 @@ pub(crate) fn forget<V: View>(
 
 /// What a record says of its marriage after one has ended: another that holds, by a link or by the form; or that one has ended; or, where a court found that there
 /// has been none, what stood there before, unless that was the same one.
-fn marriage<V: View>(
-    work: &Work<'_, V>,
+fn marriage(
+    work: &Work<'_>,
     version: &PersonVersion,
 ) -> Result<(Option<MaritalStatus>, Option<RelatedPerson>), ViewFault> {
     if let Some(link) = spouses(version).find(|link| link.holds()) {
@@ -160,8 +160,8 @@ fn spouses(version: &PersonVersion) -> impl Iterator<Item = &Link> {
 }
 
 /// Restores the spouse whom a form named, if only the voided record's death had removed them.
-pub(crate) fn undo_widowhood<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn undo_widowhood(
+    work: &Work<'_>,
     survivor: &mut PersonVersion,
     at: usize,
     voided: &PersonVersion,
@@ -185,8 +185,8 @@ pub(crate) fn undo_widowhood<V: View>(
 }
 
 /// Patches a record after an office has registered its link to `other`.
-pub(crate) fn follow_new<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn follow_new(
+    work: &Work<'_>,
     version: &mut PersonVersion,
     other: &PersonVersion,
     tie: RelationshipRole,

@@ -13,7 +13,7 @@ use crate::engine::rules::work::Work;
 use crate::values::address::streets_agree;
 use crate::{
     CalendarDate, CommandName, LinkEnding, MaritalStatus, PersonData, PersonField, PersonVersion,
-    RelatedPerson, RelationshipRole as Role, VersionNumber, View, ViewFault,
+    RelatedPerson, RelationshipRole as Role, VersionNumber, ViewFault,
 };
 
 const GROUPS: [(Role, &[PersonField]); 4] = [
@@ -27,10 +27,7 @@ const GROUPS: [(Role, &[PersonField]); 4] = [
 ];
 
 /// Replaces a version's data with the entered values, and sets its other entered facts.
-pub(crate) fn recover<V: View>(
-    work: &Work<'_, V>,
-    version: &mut PersonVersion,
-) -> Result<(), ViewFault> {
+pub(crate) fn recover(work: &Work<'_>, version: &mut PersonVersion) -> Result<(), ViewFault> {
     let numbers = (1..version.version.get()).map(VersionNumber);
     let earlier = numbers.map(|it| work.version_at(version.person, it));
     let earlier = earlier.collect::<Result<Vec<_>, _>>()?;
@@ -86,8 +83,8 @@ fn follows_link(before: &PersonVersion, after: &PersonVersion, tie: Role) -> boo
 }
 
 /// Returns what followed each marriage that a death ended. `source` entered the spouse in `data`.
-fn remarriages<V: View>(
-    work: &Work<'_, V>,
+fn remarriages(
+    work: &Work<'_>,
     version: &PersonVersion,
     source: &PersonVersion,
     data: &mut Arc<PersonData>,

@@ -8,10 +8,10 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::{Change, Staged};
 use crate::engine::rules::work::Work;
 use crate::values::address::streets_agree;
-use crate::{HouseholdId, PersonId, PersonVersion, Place, View, ViewFault};
+use crate::{HouseholdId, PersonId, PersonVersion, Place, ViewFault};
 
 /// Adds the effects of a command on the families of the records that it changes.
-pub(crate) fn follow<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result<(), ViewFault> {
+pub(crate) fn follow(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFault> {
     if !work.has(Feature::FamiliesFromForms)
         || change.records.first().is_none_or(|it| it.after.is_test())
     {
@@ -44,7 +44,7 @@ pub(crate) fn follow<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result
 }
 
 /// Returns the change that gives a record of feature level 2 its family. It may have no records.
-pub(crate) fn migrate<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<Change, ViewFault> {
+pub(crate) fn migrate(work: &Work<'_>, person: PersonId) -> Result<Change, ViewFault> {
     let mut change = Change::default();
     let mut family = Family::new(work, &mut change);
     let at = family.stage(person)?;
@@ -53,7 +53,7 @@ pub(crate) fn migrate<V: View>(work: &Work<'_, V>, person: PersonId) -> Result<C
     Ok(change)
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Settles the queued records, and drops those that were read but not changed.
     fn finish(mut self) -> Result<(), ViewFault> {
         let mut settled = Vec::new();

@@ -12,7 +12,7 @@ const REASON: &str = "turned a deletion into a request to void";
 
 /// Migrates a range of records, after `mutations`.
 pub(super) fn migrate(
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
     mut mutations: Vec<Mutation>,

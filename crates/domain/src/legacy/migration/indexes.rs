@@ -12,7 +12,7 @@ use crate::person::timeline::all_data;
 use crate::{Mutation, PersonId, View, ViewFault};
 
 /// Migrates a range of records. The result must be applied before any new version of them.
-pub(super) fn migrate(view: &impl View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
+pub(super) fn migrate(view: &dyn View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
     let (units, mut mutations) = (view.units()?, Vec::new());
     let mut indexer = Indexer::new(view);
     for person in persons.map(PersonId) {

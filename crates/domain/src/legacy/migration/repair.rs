@@ -73,7 +73,7 @@ impl Repair {
     ///
     /// # Errors
     /// The state could not be read.
-    pub fn of_record(view: &impl View, person: PersonId) -> Result<BTreeSet<Self>, ViewFault> {
+    pub fn of_record(view: &dyn View, person: PersonId) -> Result<BTreeSet<Self>, ViewFault> {
         Ok(history(view, person)?.iter().filter_map(Self::of).collect())
     }
 

@@ -23,7 +23,7 @@ const REASON: &str = Repair::ChangeRestored.reason();
 
 /// Migrates a range of records. Its audit records take the ordinals from 0.
 pub(super) fn migrate(
-    view: &impl View,
+    view: &dyn View,
     position: Position,
     persons: Range<u64>,
 ) -> Result<Vec<Mutation>, ViewFault> {

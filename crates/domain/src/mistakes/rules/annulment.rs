@@ -8,7 +8,7 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::legacy;
 use crate::person::record::Finding;
@@ -19,7 +19,7 @@ use crate::values::codes::FindingCode;
 use crate::values::date::CalendarDate;
 use crate::values::ids::VersionNumber;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &AnnulDeath) -> Decided {
     let Some(current) = work.named(&command.whose)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -38,8 +38,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &AnnulDeath) -> Decid
 }
 
 /// Restores what was on record before the death that the version `recorded` entered.
-pub(crate) fn take_back<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn take_back(
+    work: &Work<'_>,
     current: &PersonVersion,
     recorded: Option<PersonVersion>,
 ) -> Result<Change, ViewFault> {
@@ -96,8 +96,8 @@ fn since(current: &PersonVersion, recorded: Option<&PersonVersion>) -> CalendarD
 }
 
 /// The version that recorded the death which a version tells of.
-pub(crate) fn recorded<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn recorded(
+    work: &Work<'_>,
     version: &PersonVersion,
 ) -> Result<Option<PersonVersion>, ViewFault> {
     let recorded = version.death_recorded;
@@ -118,8 +118,8 @@ pub(crate) fn judged<'a>(
     }
 }
 
-fn fits<V: View>(
-    work: &Work<'_, V>,
+fn fits(
+    work: &Work<'_>,
     command: &AnnulDeath,
     current: &PersonVersion,
     recorded: Option<&PersonVersion>,

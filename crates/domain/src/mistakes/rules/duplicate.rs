@@ -19,7 +19,7 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::transition::Mutation;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::Rule;
 use crate::law::policy::Resource;
 use crate::legacy::level_1::link_reassignment as legacy;
@@ -35,7 +35,7 @@ use crate::values::ids::{PersonId, VersionNumber};
 use crate::values::limits::LINKS_MAX;
 use crate::values::places::Place;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &Duplicate) -> Decided {
     let Some(kept) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -86,8 +86,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decide
 }
 
 /// The other record. The numbers of one that is closed lead to the one that stays, whose link says which it is.
-fn other<V: View>(
-    work: &Work<'_, V>,
+fn other(
+    work: &Work<'_>,
     command: &Duplicate,
     kept: &PersonVersion,
 ) -> Result<Option<PersonVersion>, ViewFault> {
@@ -112,8 +112,8 @@ fn other<V: View>(
     Ok(other.filter(|other| other.is_test() == kept.is_test()))
 }
 
-fn report<V: View>(
-    work: &Work<'_, V>,
+fn report(
+    work: &Work<'_>,
     command: &Duplicate,
     kept: &PersonVersion,
     other: &PersonVersion,
@@ -135,7 +135,7 @@ fn report<V: View>(
     Ok(Ok(both((kept, ours), (other, theirs), event)))
 }
 
-fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
+fn dismiss(work: &Work<'_>, kept: &PersonVersion, other: &PersonVersion) -> Decided {
     let reported = holding(kept, RelationshipRole::MayBeSame, other);
     let (mut ours, mut theirs) = (work.successor(kept), work.successor(other));
     let flags = |one: &PersonVersion, other| one.findings.iter().any(|it| points_to(it, other));
@@ -156,8 +156,8 @@ fn dismiss<V: View>(work: &Work<'_, V>, kept: &PersonVersion, other: &PersonVers
     Ok(Ok(both((kept, ours), (other, theirs), event)))
 }
 
-fn merge<V: View>(
-    work: &Work<'_, V>,
+fn merge(
+    work: &Work<'_>,
     command: &Duplicate,
     kept: &PersonVersion,
     closed: &PersonVersion,
@@ -222,7 +222,7 @@ fn merge<V: View>(
     Ok(Ok(change))
 }
 
-fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersion) -> Decided {
+fn part(work: &Work<'_>, kept: &PersonVersion, closed: &PersonVersion) -> Decided {
     let merged = holding(kept, RelationshipRole::ClosedRecord, closed);
     let at = match by_another(work, kept, merged)? {
         Ok(at) => at,
@@ -281,8 +281,8 @@ fn part<V: View>(work: &Work<'_, V>, kept: &PersonVersion, closed: &PersonVersio
 }
 
 /// Where a card number leads that a record has no more: to a closed one of the same person, if that has it.
-pub(crate) fn card_of_closed<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn card_of_closed(
+    work: &Work<'_>,
     kept: &PersonVersion,
     cmnd: Cmnd,
 ) -> Result<Option<Mutation>, ViewFault> {
@@ -297,8 +297,8 @@ pub(crate) fn card_of_closed<V: View>(
 }
 
 /// Everything that stands in the way. `merged` is the record that stays, with the links of both.
-fn obstacles<V: View>(
-    work: &Work<'_, V>,
+fn obstacles(
+    work: &Work<'_>,
     kept: &PersonVersion,
     closed: &PersonVersion,
     merged: &PersonVersion,
@@ -359,12 +359,7 @@ fn is_full(version: &PersonVersion) -> bool {
 }
 
 /// Ties two records. `tie` is what the second is to the first.
-fn tie<V: View>(
-    work: &Work<'_, V>,
-    one: &mut PersonVersion,
-    other: &mut PersonVersion,
-    tie: RelationshipRole,
-) {
+fn tie(work: &Work<'_>, one: &mut PersonVersion, other: &mut PersonVersion, tie: RelationshipRole) {
     let link = |tie, to: &PersonVersion, recorded| Link {
         tie,
         person: to.person,
@@ -384,8 +379,8 @@ fn tie<V: View>(
 }
 
 /// Ends a tie between two records.
-fn untie<V: View>(
-    work: &Work<'_, V>,
+fn untie(
+    work: &Work<'_>,
     at: usize,
     one: &mut PersonVersion,
     other: &mut PersonVersion,
@@ -405,8 +400,8 @@ fn untie<V: View>(
 }
 
 /// What somebody else has recorded, so that the actor may decide on it: a place among the links of a record.
-fn by_another<V: View>(
-    work: &Work<'_, V>,
+fn by_another(
+    work: &Work<'_>,
     person: &PersonVersion,
     at: Option<usize>,
 ) -> Result<Result<usize, Rejection>, ViewFault> {
@@ -421,8 +416,8 @@ fn by_another<V: View>(
 }
 
 /// Every number that a record ever had leads to that person from now on.
-fn numbers_to<V: View>(
-    work: &Work<'_, V>,
+fn numbers_to(
+    work: &Work<'_>,
     record: &PersonVersion,
     person: PersonId,
 ) -> Result<Vec<Mutation>, ViewFault> {
@@ -446,8 +441,8 @@ fn both(
 }
 
 /// The two records, those of the kin to whom links have moved, and the household of the one that was closed or opened.
-fn with_kin<V: View>(
-    work: &Work<'_, V>,
+fn with_kin(
+    work: &Work<'_>,
     (one, ours): (&PersonVersion, PersonVersion),
     (other, theirs): (&PersonVersion, PersonVersion),
     (mut others, mut households): (Others, Households),

@@ -15,7 +15,7 @@ use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
     PersonData, PersonField, PersonId, PersonVersion, Place, Rejection, RelationToHead,
-    RelationshipRole, VersionNumber, View, ViewFault, legacy,
+    RelationshipRole, VersionNumber, ViewFault, legacy,
 };
 
 /// Fields that come from one record together, so that they cannot contradict each other.
@@ -136,8 +136,8 @@ pub(crate) fn would_take(item: Item, kept: &PersonVersion, closed: &PersonVersio
 
 /// Fills the kept record from the closed one, and gives it the closed one's place in a household
 /// if it takes that address.
-pub(crate) fn fill<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn fill(
+    work: &Work<'_>,
     command: &Duplicate,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
@@ -198,8 +198,8 @@ pub(crate) fn fill<V: View>(
 
 /// Fills a record that a merge below feature level 3 left as it was. What has changed since the
 /// merge stays, and so does an address: no officer is there to choose.
-pub(crate) fn complete<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn complete(
+    work: &Work<'_>,
     merged: VersionNumber,
     kept: &PersonVersion,
     closed: &PersonVersion,
@@ -297,8 +297,8 @@ impl Parted {
 }
 
 /// Takes back what a merge, or its completion, filled in, unless it has been changed since.
-pub(crate) fn restore<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn restore(
+    work: &Work<'_>,
     merged: VersionNumber,
     (kept, closed): (&PersonVersion, &PersonVersion),
     ours: &mut PersonVersion,
@@ -348,8 +348,8 @@ fn is_same(one: &PersonVersion, other: &PersonVersion, fields: &[PersonField]) -
 }
 
 impl Filling {
-    pub(crate) fn read<V: View>(
-        work: &Work<'_, V>,
+    pub(crate) fn read(
+        work: &Work<'_>,
         kept: PersonId,
         filled: VersionNumber,
     ) -> Result<Self, ViewFault> {

@@ -9,13 +9,13 @@ use crate::civil::rules::reciprocal_links::{Others, half_of, overlap};
 use crate::engine::rules::work::Work;
 use crate::{
     Link, LinkEnd, LinkEnding, MaritalStatus, PersonField, PersonVersion, RelationshipRole,
-    VersionNumber, View, ViewFault,
+    VersionNumber, ViewFault,
 };
 
 /// Opens the kept record `ours`, with the closed record's entered value in each field that it
 /// `takes`. A parent whom the closed record's form links is taken unless the officer `keeps` theirs.
-pub(crate) fn take_entered<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn take_entered(
+    work: &Work<'_>,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
     takes: impl Fn(PersonField) -> bool,
@@ -68,8 +68,8 @@ pub(crate) fn take_entered<V: View>(
 
 /// Ends each valid link of the closed record as moved, and gives it to the kept one. An annulment
 /// stays where it is, and counts for the person.
-pub(crate) fn move_links<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn move_links(
+    work: &Work<'_>,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
     theirs: &mut PersonVersion,
@@ -106,8 +106,8 @@ pub(crate) fn move_links<V: View>(
 
 /// Gives the moved links back, with what offices and courts have entered about them since.
 /// `merged` is the version of the kept record that took them.
-pub(crate) fn put_back<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn put_back(
+    work: &Work<'_>,
     merged: VersionNumber,
     closed: &PersonVersion,
     ours: &mut PersonVersion,
@@ -178,8 +178,8 @@ pub(crate) fn put_back<V: View>(
 }
 
 /// Whether one record has a registered link that was annulled under the other one afterwards.
-pub(crate) fn is_annulled_in<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn is_annulled_in(
+    work: &Work<'_>,
     one: &PersonVersion,
     other: &PersonVersion,
 ) -> Result<bool, ViewFault> {
@@ -249,8 +249,8 @@ pub(crate) fn moved_by_closing(closed: &PersonVersion) -> impl Iterator<Item = (
 
 /// Whether links that a merger has moved were moved again since: by one of another record into the same one, or of the other person's. The newest merger can always be
 /// taken back.
-pub(crate) fn is_merged_later<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn is_merged_later(
+    work: &Work<'_>,
     kept: &PersonVersion,
     merged: VersionNumber,
     closed: &PersonVersion,
@@ -273,8 +273,8 @@ pub(crate) fn has_moved(link: &Link) -> bool {
 }
 
 /// How a link had ended before it moved: links keep their places in a record.
-pub(crate) fn ended_before<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn ended_before(
+    work: &Work<'_>,
     person: &PersonVersion,
     at: usize,
 ) -> Result<Option<LinkEnd>, ViewFault> {
@@ -297,7 +297,7 @@ pub(crate) fn link_of(link: &Link, recorded: VersionNumber) -> Link {
     }
 }
 
-pub(crate) fn moved<V: View>(work: &Work<'_, V>, version: &PersonVersion) -> LinkEnd {
+pub(crate) fn moved(work: &Work<'_>, version: &PersonVersion) -> LinkEnd {
     LinkEnd {
         how: LinkEnding::Moved,
         date: work.today().into(),

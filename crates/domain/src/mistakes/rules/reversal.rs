@@ -23,7 +23,7 @@ use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, Duplicate, DuplicateStep, EntryRef, Envelope,
     EventKind, PersonRef, PersonVersion, Rejection, RelationshipRole, Reversal, RevertEvent,
-    RevertRule, RevertStep, View, ViewFault, VoidRecord, VoidStep,
+    RevertRule, RevertStep, ViewFault, VoidRecord, VoidStep,
 };
 use event::Event;
 
@@ -87,7 +87,7 @@ fn blocked_by(later: Option<&PersonVersion>) -> Result<(), Stop> {
     })
 }
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &RevertEvent) -> Decided {
     let mut decided = separate(take_step(work, command))?;
     // The later event may be in a history that the actor cannot read.
     if let Err(Rejection::RevertRefused {
@@ -103,8 +103,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Deci
 }
 
 /// Authorises a retry against the record as the first try found it.
-pub(crate) fn may_repeat<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn may_repeat(
+    work: &Work<'_>,
     command: &RevertEvent,
     judged: &PersonVersion,
     day: CalendarDate,
@@ -114,8 +114,8 @@ pub(crate) fn may_repeat<V: View>(
 
 /// Whether the command has the PIN of a merged record, and that record has another event under
 /// the same version number. The officer may have read the number before the merge.
-fn may_mean_closed<V: View>(
-    work: &Work<'_, V>,
+fn may_mean_closed(
+    work: &Work<'_>,
     command: &RevertEvent,
     kept: &PersonVersion,
 ) -> Result<bool, ViewFault> {
@@ -135,7 +135,7 @@ fn may_mean_closed<V: View>(
 }
 
 /// Returns the refusal for a PIN or record number that leads to no history.
-fn not_found<V: View>(work: &Work<'_, V>, whose: PersonRef) -> Result<Stop, ViewFault> {
+fn not_found(work: &Work<'_>, whose: PersonRef) -> Result<Stop, ViewFault> {
     if let PersonRef::Record(person) = whose
         && let Some(kept) = work.view.version(person)?.and_then(|it| it.merged_into())
         && work.may_see_all(&work.record(kept)?)
@@ -145,7 +145,7 @@ fn not_found<V: View>(work: &Work<'_, V>, whose: PersonRef) -> Result<Stop, View
     Ok(Rejection::PersonNotFound.into())
 }
 
-fn take_step<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Result<Change, Stop> {
+fn take_step(work: &Work<'_>, command: &RevertEvent) -> Result<Change, Stop> {
     let Some(current) = work.named(&command.whose)? else {
         return Err(not_found(work, command.whose)?);
     };
@@ -197,11 +197,7 @@ fn take_step<V: View>(work: &Work<'_, V>, command: &RevertEvent) -> Result<Chang
 }
 
 /// Returns the change that takes an event back, or gives it a `date`. Authority is not checked.
-fn amend<V: View>(
-    work: &Work<'_, V>,
-    event: Event,
-    date: Option<DeathDate>,
-) -> Result<Change, Stop> {
+fn amend(work: &Work<'_>, event: Event, date: Option<DeathDate>) -> Result<Change, Stop> {
     let (subject, effect) = (event.subject(), event.effect);
     if effect != EventEffect::Void {
         event.own().try_for_each(|it| blocked_by(it.closed_by()))?;
@@ -253,8 +249,8 @@ fn amend<V: View>(
 
 /// Returns one person to the residence before the registration that an office annuls. `None` if
 /// that is impossible, because a merge brought the registration or the earlier household is full.
-pub(crate) fn annul_residence<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn annul_residence(
+    work: &Work<'_>,
     current: &PersonVersion,
 ) -> Result<Option<Change>, ViewFault> {
     let Some(made) = event::last_move(&history(work.view, current.person)?)
@@ -273,7 +269,7 @@ pub(crate) fn annul_residence<V: View>(
 }
 
 /// Returns the command that stands for the reversal of a registration, a merge or a report of one.
-pub(crate) fn delegate<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, ViewFault> {
+pub(crate) fn delegate(work: &Work<'_>) -> Result<Option<Envelope>, ViewFault> {
     let Command::RevertEvent(command) = &work.envelope.command else {
         return Ok(None);
     };
@@ -335,7 +331,7 @@ pub(crate) fn delegate<V: View>(work: &Work<'_, V>) -> Result<Option<Envelope>, 
 }
 
 /// Sets the [`Revision`](crate::mistakes::revision::Revision) of each version that a command makes.
-pub(crate) fn mark<V: View>(work: &Work<'_, V>, change: &mut Change) -> Result<(), ViewFault> {
+pub(crate) fn mark(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFault> {
     if !work.has(Feature::Reversals) {
         return Ok(());
     }

@@ -13,13 +13,13 @@ use crate::sharing::rules::two_officers;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CommandName, EventKind, ImportId, LinkEnd, LinkEnding, Mutation, PersonVersion, Rejection,
-    View, ViewFault, VoidRecord, VoidRule, VoidStep, legacy,
+    ViewFault, VoidRecord, VoidRule, VoidStep, legacy,
 };
 
 /// Subscribers to corrections learn of every step, and see the life status `VOIDED` at the last.
 const EVENT: EventKind = EventKind::PersonCorrected;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &VoidRecord) -> Decided {
     let current = match work.on_record(&command.whose)? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -60,8 +60,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &VoidRecord) -> Decid
     Ok(Ok(Change::new(Vec::new(), Some(&current), version, EVENT)))
 }
 
-fn obstacle<V: View>(
-    work: &Work<'_, V>,
+fn obstacle(
+    work: &Work<'_>,
     current: &PersonVersion,
     import: Option<ImportId>,
 ) -> Result<Option<VoidRule>, ViewFault> {
@@ -86,8 +86,8 @@ fn obstacle<V: View>(
 
 /// Whether an office has changed the record, or used it in a register or household. Links to
 /// other forms and the assignment of a PIN come with an import, and do not count.
-fn is_touched<V: View>(
-    work: &Work<'_, V>,
+fn is_touched(
+    work: &Work<'_>,
     current: &PersonVersion,
     versions: &[PersonVersion],
 ) -> Result<bool, ViewFault> {
@@ -113,8 +113,8 @@ fn is_touched<V: View>(
 }
 
 /// Closes the record and detaches it from its relatives, its household and its document.
-fn void<V: View>(
-    work: &Work<'_, V>,
+fn void(
+    work: &Work<'_>,
     current: &PersonVersion,
     mut version: PersonVersion,
 ) -> Result<Change, ViewFault> {

@@ -43,7 +43,7 @@ impl PersonVersion {
 /// # Errors
 /// The state cannot be read.
 pub fn requesting_version(
-    view: &impl View,
+    view: &dyn View,
     record: &PersonVersion,
 ) -> Result<Option<PersonVersion>, ViewFault> {
     record
@@ -57,7 +57,7 @@ pub fn requesting_version(
 /// # Errors
 /// The state cannot be read.
 pub fn has_request_outside_undo(
-    view: &impl View,
+    view: &dyn View,
     record: &PersonVersion,
 ) -> Result<bool, ViewFault> {
     let Some(request) = requesting_version(view, record)? else {

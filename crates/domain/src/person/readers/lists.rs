@@ -196,8 +196,8 @@ pub trait RowContext {
 
 /// Classifies rows against one state.
 #[derive(Debug)]
-pub struct Classifier<'a, V, C> {
-    view: &'a V,
+pub struct Classifier<'a, C> {
+    view: &'a dyn View,
     context: C,
     units: UnitsOn<'a>,
     today: CalendarDate,
@@ -284,12 +284,12 @@ pub fn correction_key(row: crate::IdempotencyKey, of: VersionNumber) -> crate::I
     crate::IdempotencyKey::new(row.made(), std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
-impl<'a, V: View, C: RowContext> Classifier<'a, V, C> {
+impl<'a, C: RowContext> Classifier<'a, C> {
     /// Starts to classify rows on a day.
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn new(view: &'a V, context: C, today: CalendarDate) -> Result<Self, ViewFault> {
+    pub fn new(view: &'a dyn View, context: C, today: CalendarDate) -> Result<Self, ViewFault> {
         Ok(Self {
             view,
             context,

@@ -28,8 +28,8 @@ use crate::values::places::{CountryCode, Place, ProvinceCode};
 ///
 /// Reads at most [`PIN_TRIES_MAX`] numbers, then a count for each page and the numbers of two pages; a full bucket takes
 /// one read.
-pub(crate) fn allot<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn allot(
+    work: &Work<'_>,
     data: &PersonData,
     may_be_test: bool,
     root: &str,
@@ -40,8 +40,8 @@ pub(crate) fn allot<V: View>(
 }
 
 /// [`allot`] for the result of [`bucket_of`].
-pub(crate) fn allot_in<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn allot_in(
+    work: &Work<'_>,
     bucket: Result<PinBucket, PlaceProblem>,
     root: &str,
 ) -> Result<Result<Pin, Rejection>, ViewFault> {
@@ -72,11 +72,7 @@ pub(crate) fn allot_in<V: View>(
 }
 
 /// The person gets a new number, be it the first one or one in place of another.
-pub(crate) fn give<V: View>(
-    work: &Work<'_, V>,
-    current: &PersonVersion,
-    event: EventKind,
-) -> Decided {
+pub(crate) fn give(work: &Work<'_>, current: &PersonVersion, event: EventKind) -> Decided {
     let pin = match allot(work, &current.data, current.is_test(), "")? {
         Ok(pin) => pin,
         Err(rejection) => return Ok(Err(rejection)),
@@ -112,7 +108,7 @@ pub(crate) fn bucket_of(
 
 /// The first free serial from `from` upwards and then from 0, as a walk through the whole bucket would find it. Full pages
 /// are passed by their counts.
-fn next_free(view: &impl View, bucket: PinBucket, from: u32) -> Result<Option<u32>, ViewFault> {
+fn next_free(view: &dyn View, bucket: PinBucket, from: u32) -> Result<Option<u32>, ViewFault> {
     let first = PinPage::holding(bucket, from);
     let room = |page: &PinPage| -> Result<bool, ViewFault> {
         Ok(view.used_in_page(page)? < page.capacity())
@@ -136,7 +132,7 @@ fn next_free(view: &impl View, bucket: PinBucket, from: u32) -> Result<Option<u3
 }
 
 fn first_unreserved(
-    view: &impl View,
+    view: &dyn View,
     bucket: PinBucket,
     mut serials: Range<u32>,
 ) -> Result<Option<u32>, ViewFault> {
@@ -151,7 +147,7 @@ fn first_unreserved(
 
 /// Adds a number to those given out: the index, and the counts. A page that becomes full is counted in its bucket.
 pub(crate) fn bind(
-    view: &impl View,
+    view: &dyn View,
     pin: Pin,
     person: PersonId,
     mutations: &mut Vec<Mutation>,

@@ -12,7 +12,7 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::{self, Denial, Resource};
 use crate::mistakes::rules::duplicate::card_of_closed;
 use crate::person::pin::Contradiction;
@@ -21,7 +21,7 @@ use crate::person::state::reading::guardianship;
 use crate::person::version::PersonVersion;
 use crate::{LinkEnding, MaritalStatus};
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
     let Some(current) = work.named(&command.whose)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -98,8 +98,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectPerson) -> De
     Ok(Ok(change))
 }
 
-fn allowed<V: View>(
-    work: &Work<'_, V>,
+fn allowed(
+    work: &Work<'_>,
     command: &CorrectPerson,
     current: &PersonVersion,
 ) -> Result<(), Rejection> {
@@ -115,8 +115,8 @@ fn allowed<V: View>(
     Ok(())
 }
 
-fn fits<V: View>(
-    work: &Work<'_, V>,
+fn fits(
+    work: &Work<'_>,
     command: &CorrectPerson,
     current: &PersonVersion,
 ) -> Result<(), Rejection> {
@@ -157,8 +157,8 @@ fn is_declared(before: &PersonData, after: &PersonData) -> bool {
 
 /// What a correction would change that follows from the links of the record, or from a registered residence. How kin is called may be corrected, and not who it is.
 /// Links and households from forms follow the correction instead.
-pub(crate) fn held<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn held(
+    work: &Work<'_>,
     current: &PersonVersion,
     after: &PersonData,
 ) -> Result<Option<&'static str>, ViewFault> {
@@ -223,8 +223,8 @@ pub(crate) fn held<V: View>(
 }
 
 /// The field in which a correction would deny that a divorce or a death has ended a marriage.
-fn revived<V: View>(
-    work: &Work<'_, V>,
+fn revived(
+    work: &Work<'_>,
     current: &PersonVersion,
     after: &PersonData,
 ) -> Result<Option<&'static str>, ViewFault> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
 use crate::person::timeline::Item;
-use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, View, ViewFault};
+use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, ViewFault};
 
 /// The first item that differs although it cannot change from a date.
 pub(crate) fn unchangeable(before: &PersonData, after: &PersonData) -> Option<&'static str> {
@@ -15,8 +15,8 @@ pub(crate) fn unchangeable(before: &PersonData, after: &PersonData) -> Option<&'
 }
 
 /// Puts a dated change in its place: an item with a later change keeps its current value.
-pub(crate) fn place<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn place(
+    work: &Work<'_>,
     current: &PersonVersion,
     version: &mut PersonVersion,
 ) -> Result<Result<(), Rejection>, ViewFault> {

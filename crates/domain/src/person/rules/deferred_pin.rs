@@ -7,10 +7,9 @@ use crate::engine::command::AllotPin;
 use crate::engine::command::rejection::Rejection;
 use crate::engine::event::EventKind;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::View;
 use crate::person::person_ref::PersonRef;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &AllotPin) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &AllotPin) -> Decided {
     let current = match work.on_record(&PersonRef::Record(command.person))? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),

@@ -14,7 +14,7 @@ use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, PersonData, PersonId,
     PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Timestamp, VersionNumber,
-    View, ViewFault, fold,
+    ViewFault, fold,
 };
 
 /// Records read for one document number, which every province may have used.
@@ -27,8 +27,8 @@ const DAY_MS: i64 = 86_400_000;
 
 /// The person already registered from the command's document, which describes `data`
 /// (`docs/guides/registry.md#jurisdiction`).
-pub(crate) fn of_document<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn of_document(
+    work: &Work<'_>,
     data: &PersonData,
 ) -> Result<Option<PersonId>, ViewFault> {
     let units = work.view.units()?;
@@ -82,10 +82,7 @@ pub(crate) fn of_document<V: View>(
 }
 
 /// The existing records that probably belong to the person being registered.
-pub(crate) fn of_person<V: View>(
-    work: &Work<'_, V>,
-    new: &PersonVersion,
-) -> Result<Vec<PersonId>, ViewFault> {
+pub(crate) fn of_person(work: &Work<'_>, new: &PersonVersion) -> Result<Vec<PersonId>, ViewFault> {
     if new.is_test() {
         return Ok(Vec::new());
     }
@@ -108,8 +105,8 @@ pub(crate) fn of_person<V: View>(
 ///
 /// Unlike [`of_person`], this also finds a similar birth date by the mother's name. That takes
 /// a look-up for each date, which would slow down every direct registration.
-pub(crate) fn of_queued_birth<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn of_queued_birth(
+    work: &Work<'_>,
     new: &PersonData,
     except: &[PersonId],
 ) -> Result<Vec<PersonId>, ViewFault> {
@@ -129,8 +126,8 @@ pub(crate) fn of_queued_birth<V: View>(
 }
 
 /// The records that the mother's PIN leads to: her linked children, and those that only name her.
-pub(crate) fn children_of_mother<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn children_of_mother(
+    work: &Work<'_>,
     data: &PersonData,
 ) -> Result<Vec<PersonVersion>, ViewFault> {
     let pin = data.mother.as_ref().and_then(|it| it.pin);
@@ -203,8 +200,8 @@ fn mistyped_dates(date: CalendarDate) -> Vec<CalendarDate> {
 }
 
 /// The records that probably describe the same person as `new`, other than those in `except`.
-pub(crate) fn matching<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn matching(
+    work: &Work<'_>,
     new: &PersonData,
     except: &[PersonId],
 ) -> Result<Vec<PersonId>, ViewFault> {
@@ -240,7 +237,7 @@ pub(crate) fn matching<V: View>(
 }
 
 /// The identity terms of `data` under the other codes that its ward has, or had before a reform.
-pub(crate) fn terms_across_reforms<V: View>(work: &Work<'_, V>, data: &PersonData) -> Vec<Term> {
+pub(crate) fn terms_across_reforms(work: &Work<'_>, data: &PersonData) -> Vec<Term> {
     if !work.has(Feature::DuplicatesAcrossReforms) || work.units.last_reform().is_none() {
         return Vec::new();
     }
@@ -254,8 +251,8 @@ pub(crate) fn terms_across_reforms<V: View>(work: &Work<'_, V>, data: &PersonDat
 
 /// Whether `other` may have lived in the ward of `new`. A term does not show that, because a reform
 /// can give a code to another area.
-fn has_shared_ward<V: View>(
-    work: &Work<'_, V>,
+fn has_shared_ward(
+    work: &Work<'_>,
     other: &PersonVersion,
     new: &PersonData,
 ) -> Result<bool, ViewFault> {
@@ -273,8 +270,8 @@ fn home(data: &PersonData) -> Place {
 }
 
 /// Whether `holder` is a record of the same person from an import that was undone.
-pub(crate) fn releases_pin<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn releases_pin(
+    work: &Work<'_>,
     holder: PersonId,
     new: &PersonData,
 ) -> Result<bool, ViewFault> {

@@ -9,7 +9,6 @@ use crate::engine::command::rejection::PlaceProblem;
 use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::View;
 use crate::law::policy::is_at_home;
 use crate::person::pin::Pin;
 use crate::person::record::{Finding, PersonData};
@@ -27,8 +26,8 @@ const PIN: &str = "pin";
 const PLACE: &str = "birth_registration_place.province";
 
 /// All findings about a version, at most [`FINDINGS_MAX`]. Those that the command itself has made stand first, so that no bound cuts them off.
-pub(crate) fn of<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn of(
+    work: &Work<'_>,
     before: Option<&PersonVersion>,
     version: &PersonVersion,
     event: EventKind,
@@ -200,7 +199,7 @@ pub(crate) fn due(units: UnitsOn<'_>, before: &PersonVersion, after: &PersonData
 }
 
 /// The finding of a first version whose PIN was issued with a wrong year or sex.
-pub(crate) fn misissued<V: View>(work: &Work<'_, V>, first: &PersonVersion) -> Option<Finding> {
+pub(crate) fn misissued(work: &Work<'_>, first: &PersonVersion) -> Option<Finding> {
     (work.confirms_pin() && !first.is_test() && contradicts(work.units, first))
         .then(|| Finding::new(FindingCode::PinReestablishmentDue, PIN))
 }

@@ -4,8 +4,7 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
 use crate::values::legacy_font::is_legacy_font;
 use crate::{
-    BirthDate, CalendarDate, Finding, FindingCode, PersonVersion, RelationshipRole, Sex, View,
-    ViewFault,
+    BirthDate, CalendarDate, Finding, FindingCode, PersonVersion, RelationshipRole, Sex, ViewFault,
 };
 
 /// The smallest plausible difference between the birth years of a parent and a child.
@@ -123,8 +122,8 @@ pub(crate) fn is_parent_age(sex: Sex, years: u16) -> bool {
 }
 
 /// Checks a birth date against those of the mother's other children.
-pub(crate) fn of_siblings<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn of_siblings(
+    work: &Work<'_>,
     mother: &PersonVersion,
     born: CalendarDate,
 ) -> Result<Option<Finding>, ViewFault> {

@@ -5,11 +5,11 @@ use crate::engine::command::ReestablishPin;
 use crate::engine::command::rejection::Rejection;
 use crate::engine::event::EventKind;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::person::version::PersonVersion;
 use crate::values::ids::VersionNumber;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &ReestablishPin) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &ReestablishPin) -> Decided {
     let current = match work.on_record(&command.pin.into())? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -31,8 +31,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &ReestablishPin) -> D
 }
 
 /// Refuses an actor who has made any of the changes for which a new number is due. What others have corrected since excuses nobody.
-fn made_due_by_others<V: View>(
-    work: &Work<'_, V>,
+fn made_due_by_others(
+    work: &Work<'_>,
     current: &PersonVersion,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     let mut later = current.clone();

@@ -9,13 +9,13 @@ use crate::engine::event::EventKind;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::transition::Mutation;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::person::pin::{Contradiction, Pin};
 use crate::person::record::{Death, Finding, PersonData};
 use crate::person::version::PersonVersion;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &RegisterPerson) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &RegisterPerson) -> Decided {
     let data = &command.data;
     let resource = Resource::Registration {
         data,
@@ -43,8 +43,8 @@ type First = (PersonVersion, Vec<Mutation>);
 
 /// The first version of a new person, with the number given or a new one. `root` is what stands before the fields of the
 /// record in the command. Somebody who exists is registered whether or not a number can; a birth is the registration of one.
-pub(crate) fn first<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn first(
+    work: &Work<'_>,
     data: Arc<PersonData>,
     number: Numbering,
     event: EventKind,
@@ -107,8 +107,8 @@ pub(crate) fn first<V: View>(
 }
 
 /// Checks an issued PIN, and returns whether it comes from the person's voided record.
-fn check<V: View>(
-    work: &Work<'_, V>,
+fn check(
+    work: &Work<'_>,
     pin: &Pin,
     data: &PersonData,
 ) -> Result<Result<bool, Rejection>, ViewFault> {
@@ -125,8 +125,8 @@ fn check<V: View>(
 }
 
 /// A death after the birth and not after today.
-pub(crate) fn death_fits<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn death_fits(
+    work: &Work<'_>,
     data: &PersonData,
     death: &Death,
     field: &str,

@@ -15,9 +15,9 @@ use crate::{
 
 /// The registry as it was true on a day.
 #[derive(Debug)]
-pub struct Past<'a, V> {
+pub struct Past<'a> {
     /// The stored state.
-    pub view: &'a V,
+    pub view: &'a dyn View,
     /// The day.
     pub day: CalendarDate,
     /// Later entries are ignored.
@@ -31,7 +31,7 @@ struct Entry {
     appoints: bool,
 }
 
-impl<V: View> Past<'_, V> {
+impl Past<'_> {
     /// Returns a person's record, unless they were not born or not known yet.
     ///
     /// # Errors

@@ -72,7 +72,7 @@ pub struct Relative {
 /// # Errors
 /// The state cannot be read.
 pub fn read(
-    view: &impl View,
+    view: &dyn View,
     stored: &PersonVersion,
     day: CalendarDate,
 ) -> Result<Reading, ViewFault> {
@@ -109,7 +109,7 @@ pub fn read(
 /// # Errors
 /// The state cannot be read.
 pub fn read_for_office(
-    view: &impl View,
+    view: &dyn View,
     record: &mut PersonVersion,
     day: CalendarDate,
 ) -> Result<Option<LinkEnd>, ViewFault> {
@@ -239,7 +239,7 @@ pub(crate) fn recorded_doubts(record: &PersonVersion) -> Vec<Doubt> {
 }
 
 /// The record to which a relative's PIN, or else their CMND, leads.
-fn holder(view: &impl View, named: &RelatedPerson) -> Result<Option<PersonVersion>, ViewFault> {
+fn holder(view: &dyn View, named: &RelatedPerson) -> Result<Option<PersonVersion>, ViewFault> {
     let id = match (&named.pin, &named.cmnd) {
         (Some(pin), _) => view.person_by_pin(pin)?,
         (None, Some(cmnd)) => view.person_by_cmnd(cmnd)?,
@@ -252,7 +252,7 @@ fn holder(view: &impl View, named: &RelatedPerson) -> Result<Option<PersonVersio
 
 /// Gives each relative their current PIN, and removes the numbers of deleted and voided ones.
 fn resolve_relatives(
-    view: &impl View,
+    view: &dyn View,
     person: &mut PersonVersion,
     is_newest: bool,
 ) -> Result<Vec<Relative>, ViewFault> {

@@ -15,10 +15,10 @@ use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::sharing::rules::directory::enabled;
 use crate::{
     Accepted, CalendarDate, CommandName, Mutation, PersonId, PersonVersion, Rejection,
-    VersionNumber, View, ViewFault,
+    VersionNumber, ViewFault,
 };
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &AttachmentCommand) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &AttachmentCommand) -> Decided {
     if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&Resource::UnreadRecord)) {
         return Ok(Err(rejection));
     }
@@ -34,8 +34,8 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &AttachmentCommand) -
     }
 }
 
-pub(crate) fn authorise<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn authorise(
+    work: &Work<'_>,
     command: &AttachmentCommand,
     person: &PersonVersion,
     day: CalendarDate,
@@ -61,7 +61,7 @@ pub(crate) fn authorise<V: View>(
     })
 }
 
-fn attach<V: View>(work: &Work<'_, V>, person: PersonId, upload: Upload) -> Decided {
+fn attach(work: &Work<'_>, person: PersonId, upload: Upload) -> Decided {
     let (events, hour) = (parties(work, person, upload.version)?, upload.id.hour());
     let mut mutations = Vec::new();
     for &event in &events {
@@ -90,8 +90,8 @@ fn attach<V: View>(work: &Work<'_, V>, person: PersonId, upload: Upload) -> Deci
 }
 
 /// The event in this record and, if it began or ended a relationship, in the other party's.
-fn parties<V: View>(
-    work: &Work<'_, V>,
+fn parties(
+    work: &Work<'_>,
     person: PersonId,
     version: VersionNumber,
 ) -> Result<Vec<(PersonId, VersionNumber)>, ViewFault> {
@@ -110,7 +110,7 @@ fn parties<V: View>(
     Ok(all)
 }
 
-fn withdraw<V: View>(work: &Work<'_, V>, person: &PersonVersion, id: AttachmentId) -> Decided {
+fn withdraw(work: &Work<'_>, person: &PersonVersion, id: AttachmentId) -> Decided {
     let scan = work.view.attachment(id)?;
     let Some(((_, version), mut scan)) = scan.and_then(|it| Some((it.event_of(person)?, it)))
     else {

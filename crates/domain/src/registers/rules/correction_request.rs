@@ -12,9 +12,9 @@ use crate::sharing::directory::{
     DirectoryView as _, Resolution,
 };
 use crate::sharing::rules::directory::enabled;
-use crate::{Accepted, Domicile, Mutation, PersonId, PersonVersion, Rejection, View};
+use crate::{Accepted, Domicile, Mutation, PersonId, PersonVersion, Rejection};
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &CorrectionCommand) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &CorrectionCommand) -> Decided {
     let Some(person) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };

@@ -22,7 +22,7 @@ use crate::{
 use open_work::WorkEntry;
 
 /// The order is that of their mutations, so a new register goes last.
-fn all<'a, V: View + 'a>() -> [&'a dyn Register<V>; 8] {
+fn all() -> [&'static dyn Register; 8] {
     [
         &cards::Cards,
         &correction_request::Corrections,
@@ -66,12 +66,12 @@ impl From<(String, Command)> for Carried {
 
 /// Returns the commands that restrict a restored state. It reads that state again, because another
 /// discarded history may have restricted it since.
-pub type Restriction<V> = Box<dyn FnOnce(&V) -> Read<Vec<Carried>> + Send + Sync>;
+pub type Restriction = Box<dyn FnOnce(&dyn Tables) -> Read<Vec<Carried>> + Send + Sync>;
 
 /// Returns a restriction whose commands the restore applies in its own name.
-pub(crate) fn by_restore<V: 'static>(
-    commands: impl FnOnce(&V) -> Read<Vec<(String, Command)>> + Send + Sync + 'static,
-) -> Restriction<V> {
+pub(crate) fn by_restore(
+    commands: impl FnOnce(&dyn Tables) -> Read<Vec<(String, Command)>> + Send + Sync + 'static,
+) -> Restriction {
     Box::new(|view| Ok(commands(view)?.into_iter().map(Carried::from).collect()))
 }
 
@@ -86,44 +86,45 @@ pub(crate) struct Effects {
 
 /// One kind of entry that belongs to a person. Entries stay under the record that they were made
 /// for, so a person's entries are those of [`PersonVersion::all_records`].
-pub(crate) trait Register<V: View> {
+pub(crate) trait Register {
     /// The name in reports and tests.
     fn name(&self) -> &'static str;
 
     /// Returns the rule by which an entry forbids voiding the record.
-    fn void_obstacle(&self, view: &V, person: &PersonVersion) -> Read<Option<VoidRule>>;
+    fn void_obstacle(&self, view: &dyn View, person: &PersonVersion) -> Read<Option<VoidRule>>;
 
     /// Whether an entry shows that the record is in use, so that undoing its import must keep it.
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool>;
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool>;
 
     /// Whether an entry from `since` on stays with the kept record when a merge is parted.
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool>;
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool>;
 
     /// Adds the effects of new versions. Compare them: several commands can cause one change.
-    fn follow(&self, work: &Work<'_, V>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()>;
+    fn follow(&self, work: &Work<'_>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()>;
 
     /// Returns the queue entries of an open record. They must not depend on the time or the units.
-    fn open_work(&self, view: &V, person: &PersonVersion) -> Read<Vec<WorkEntry>>;
+    fn open_work(&self, view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>>;
 
     /// Returns the records whose open work a mutation of this register can change.
     fn affected(&self, mutation: &Mutation) -> Vec<PersonId>;
 
     /// Returns what the discarded history `later` restricted after the restore point `since`.
-    fn carry(&self, own: &V, later: &V, since: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static;
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        since: Timestamp,
+    ) -> Read<Option<Restriction>>;
 
     /// Returns any one key of each table whose contents [`Self::verify`] lists.
     fn tables(&self) -> Vec<DirectoryKey>;
 
     /// Lists each key that those tables must hold, once. Returns false if entries contradict.
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables;
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool>;
 }
 
 /// Returns the lowest-numbered rule that forbids voiding the record.
-pub(crate) fn void_obstacle<V: View>(view: &V, person: &PersonVersion) -> Read<Option<VoidRule>> {
+pub(crate) fn void_obstacle(view: &dyn View, person: &PersonVersion) -> Read<Option<VoidRule>> {
     let mut rules = Vec::new();
     for register in all() {
         rules.extend(register.void_obstacle(view, person)?);
@@ -131,24 +132,20 @@ pub(crate) fn void_obstacle<V: View>(view: &V, person: &PersonVersion) -> Read<O
     Ok(rules.into_iter().min())
 }
 
-pub(crate) fn is_in_use<V: View>(work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+pub(crate) fn is_in_use(work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
     all()
         .iter()
         .try_fold(false, |found, it| Ok(found || it.is_in_use(work, person)?))
 }
 
 /// Whether an entry from `time` on may be another person's after `kept` is parted.
-pub(crate) fn used_since<V: View>(
-    work: &Work<'_, V>,
-    kept: &PersonVersion,
-    time: Timestamp,
-) -> Read<bool> {
+pub(crate) fn used_since(work: &Work<'_>, kept: &PersonVersion, time: Timestamp) -> Read<bool> {
     all().iter().try_fold(false, |found, it| {
         Ok(found || it.used_since(work.view, kept, time)?)
     })
 }
 
-pub(crate) fn follow<V: View>(work: &Work<'_, V>, changed: &Changed<'_>) -> Read<Effects> {
+pub(crate) fn follow(work: &Work<'_>, changed: &Changed<'_>) -> Read<Effects> {
     let mut effects = Effects::default();
     if !changed.is_empty() {
         for register in all() {
@@ -159,11 +156,11 @@ pub(crate) fn follow<V: View>(work: &Work<'_, V>, changed: &Changed<'_>) -> Read
 }
 
 /// Returns the restrictions that `later` has entered from `since` on and `own` lacks.
-pub fn restrictions<V: Tables + 'static>(
-    own: &V,
-    later: &V,
+pub fn restrictions(
+    own: &dyn Tables,
+    later: &dyn Tables,
     since: Timestamp,
-) -> Read<Vec<Restriction<V>>> {
+) -> Read<Vec<Restriction>> {
     all()
         .iter()
         .filter_map(|it| it.carry(own, later, since).transpose())
@@ -171,7 +168,7 @@ pub fn restrictions<V: Tables + 'static>(
 }
 
 /// Returns the person to whom a PIN leads, unless the record is void.
-pub(crate) fn holder(view: &impl View, pin: &Pin) -> Read<Option<PersonVersion>> {
+pub(crate) fn holder(view: &dyn View, pin: &Pin) -> Read<Option<PersonVersion>> {
     let person = view
         .person_by_pin(pin)?
         .map_or(Ok(None), |it| view.version(it))?;
@@ -186,11 +183,11 @@ pub(crate) fn carried_reason() -> Read<Reason> {
 
 /// Returns each register's name and whether it is consistent. The result is meaningless once
 /// `proceed`, which is called for each key, has returned false.
-pub fn verify_registers<V: Tables>(
-    view: &V,
+pub fn verify_registers(
+    view: &dyn Tables,
     mut proceed: impl FnMut() -> bool,
 ) -> Read<Vec<(&'static str, bool)>> {
-    let verify = |register: &dyn Register<V>| {
+    let verify = |register: &dyn Register| {
         let (mut expected, mut stored, mut are_stored) = (0_u64, 0, true);
         let agree = register.verify(view, &mut |key, value| {
             expected += 1;

@@ -12,14 +12,14 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::Denial;
 use crate::person::person_ref::PersonRef;
 use crate::person::version::PersonVersion;
 use crate::registers::officer::NameOfficer;
 use crate::residence::moves::MoveView as _;
 
-pub(crate) fn name<V: View>(work: &Work<'_, V>, command: &NameOfficer) -> Decided {
+pub(crate) fn name(work: &Work<'_>, command: &NameOfficer) -> Decided {
     let current = match work.on_record(&command.pin.into())? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -47,7 +47,7 @@ pub(crate) fn name<V: View>(work: &Work<'_, V>, command: &NameOfficer) -> Decide
 
 /// Whether the actor may decide on those whom the command is about: not on the own record, nor on that of a spouse, parent, child, brother or sister, or of whoever is
 /// under the own guardianship, as far as they are linked (Law 36/2018/QH14 Art. 20 and 23). Who has no record here is not known to be related to anybody.
-pub(crate) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejection>, ViewFault> {
+pub(crate) fn may_decide(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewFault> {
     let command = &work.envelope.command;
     let mut named = Vec::new();
     let subject = command.subject();
@@ -97,8 +97,8 @@ pub(crate) fn may_decide<V: View>(work: &Work<'_, V>) -> Result<Result<(), Rejec
     Ok(Ok(()))
 }
 
-fn is_close<V: View>(
-    work: &Work<'_, V>,
+fn is_close(
+    work: &Work<'_>,
     officer: &PersonVersion,
     person: &PersonVersion,
 ) -> Result<bool, ViewFault> {

@@ -111,7 +111,7 @@ pub fn is_task_for(
 }
 
 /// Returns the entries of a record's newest version, including those of records merged into it.
-pub fn open_work<V: View>(view: &V, person: &PersonVersion) -> Read<BTreeSet<WorkEntry>> {
+pub fn open_work(view: &dyn View, person: &PersonVersion) -> Read<BTreeSet<WorkEntry>> {
     let mut entries = BTreeSet::new();
 
     entries.extend(
@@ -146,7 +146,7 @@ pub fn open_work<V: View>(view: &V, person: &PersonVersion) -> Read<BTreeSet<Wor
 }
 
 /// Returns the records whose open work may change with mutations that `view` does not show yet.
-pub fn affected_records<V: View>(view: &V, mutations: &[Mutation]) -> Read<BTreeSet<PersonId>> {
+pub fn affected_records(view: &dyn View, mutations: &[Mutation]) -> Read<BTreeSet<PersonId>> {
     let mut records = BTreeSet::new();
     for mutation in mutations {
         match mutation {
@@ -166,7 +166,7 @@ pub fn affected_records<V: View>(view: &V, mutations: &[Mutation]) -> Read<BTree
                 records.extend((!is_relative).then_some(after.person));
             }
             Mutation::SetCardEntry(..) | Mutation::SetDirectory(..) | Mutation::PutShortStay(_) => {
-                for record in all::<V>().iter().flat_map(|it| it.affected(mutation)) {
+                for record in all().iter().flat_map(|it| it.affected(mutation)) {
                     let kept = view.version(record)?.and_then(|it| it.merged_into());
                     records.insert(kept.unwrap_or(record));
                 }
@@ -179,7 +179,7 @@ pub fn affected_records<V: View>(view: &V, mutations: &[Mutation]) -> Read<BTree
 
 /// Whether an office has marked the record as reviewed, by a correction that changes nothing, under
 /// its present PIN and from a position on.
-pub(crate) fn is_reviewed(view: &impl View, person: &PersonVersion, since: Position) -> Read<bool> {
+pub(crate) fn is_reviewed(view: &dyn View, person: &PersonVersion, since: Position) -> Read<bool> {
     let mut after = person.clone();
     while after.provenance.position >= since
         && let Some(before) = view.version_at(

@@ -12,12 +12,12 @@ use crate::registers::parent_access::{
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue};
 use crate::sharing::drafts::deletion::RESTORE_PRINCIPAL;
 use crate::sharing::rules::directory::enabled;
-use crate::{Accepted, Mutation, PersonVersion, Rejection, RelationshipRole as Tie, View};
+use crate::{Accepted, Mutation, PersonVersion, Rejection, RelationshipRole as Tie};
 
 /// A record keeps this many lifted bars. The audit trail still has the commands of older ones.
 const LIFTED_MAX: usize = 16;
 
-pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &ParentBarCommand) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &ParentBarCommand) -> Decided {
     let child = match enabled(work).and(work.on_record(&command.child)?) {
         Ok(child) => child,
         Err(rejection) => return Ok(Err(rejection)),
@@ -60,7 +60,7 @@ pub(crate) fn decide<V: View>(work: &Work<'_, V>, command: &ParentBarCommand) ->
 }
 
 /// A restore repeats a bar even if it has discarded the link, which may be entered again.
-fn may_be_barred<V>(work: &Work<'_, V>, child: &PersonVersion, parent: &PersonVersion) -> bool {
+fn may_be_barred(work: &Work<'_>, child: &PersonVersion, parent: &PersonVersion) -> bool {
     let ties = [Tie::Parent, Tie::AdoptiveParent];
     work.envelope.actor.principal.as_str() == RESTORE_PRINCIPAL
         || ties
@@ -68,7 +68,7 @@ fn may_be_barred<V>(work: &Work<'_, V>, child: &PersonVersion, parent: &PersonVe
             .any(|tie| holding(child, *tie).contains(&parent.person))
 }
 
-fn lift<V: View>(work: &Work<'_, V>, bars: &mut Vec<ParentBar>, parent: &PersonVersion) {
+fn lift(work: &Work<'_>, bars: &mut Vec<ParentBar>, parent: &PersonVersion) {
     for bar in bars.iter_mut().filter(|it| it.binds(parent)) {
         bar.lifted = Some(work.provenance());
     }

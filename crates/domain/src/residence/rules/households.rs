@@ -3,7 +3,7 @@
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::person::version::PersonVersion;
 use crate::residence::household::{HouseholdVersion, Member, RelationToHead};
 use crate::values::codes::Relation;
@@ -18,7 +18,7 @@ pub(crate) struct Households {
 
 impl Households {
     /// A new household, without members yet.
-    pub(crate) fn found<V: View>(&mut self, work: &Work<'_, V>, place: Place) -> HouseholdId {
+    pub(crate) fn found(&mut self, work: &Work<'_>, place: Place) -> HouseholdId {
         let founded = self.changed.iter().filter(|(before, _)| before.is_none());
         let household = HouseholdId(work.counters.next_household + founded.count() as u64);
         let first = HouseholdVersion {
@@ -36,9 +36,9 @@ impl Households {
     }
 
     /// A household as it is to be.
-    pub(crate) fn of<V: View>(
+    pub(crate) fn of(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         household: HouseholdId,
     ) -> Result<&mut HouseholdVersion, ViewFault> {
         let mut known = self.changed.iter();
@@ -59,9 +59,9 @@ impl Households {
     }
 
     /// Takes somebody out of the household that the record names, if it names one.
-    pub(crate) fn leave<V: View>(
+    pub(crate) fn leave(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         person: &PersonVersion,
     ) -> Result<(), ViewFault> {
         let residence = person.residence.as_ref();
@@ -76,9 +76,9 @@ impl Households {
     }
 
     /// Gives a closed record the relation to the head that the kept record had in its place.
-    pub(crate) fn pass_relation<V: View>(
+    pub(crate) fn pass_relation(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         kept: &PersonVersion,
         closed: &PersonVersion,
     ) -> Result<(), ViewFault> {
@@ -99,9 +99,9 @@ impl Households {
     }
 
     /// Adds a person to the household that their record names.
-    pub(crate) fn enter<V: View>(
+    pub(crate) fn enter(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         person: &PersonVersion,
         to_head: RelationToHead,
     ) -> Result<(), ViewFault> {
@@ -118,9 +118,9 @@ impl Households {
     }
 
     /// Gives a person back their place from a form. Its relation holds only under the same head.
-    pub(crate) fn reenter<V: View>(
+    pub(crate) fn reenter(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         person: &PersonVersion,
     ) -> Result<(), ViewFault> {
         let Some(id) = person.household() else {
@@ -156,9 +156,9 @@ impl Households {
 
     /// Who has died or is missing is registered no more, and whoever turns out to live is again, unless somebody else is the head by now: then that one has to say
     /// what the returned is to him.
-    pub(crate) fn follow_life<V: View>(
+    pub(crate) fn follow_life(
         &mut self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
         person: &PersonVersion,
     ) -> Result<(), ViewFault> {
         let residence = person.residence.as_ref();

@@ -17,10 +17,10 @@ use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::sharing::rules::directory::enabled;
 use crate::{
     Accepted, Command, CommandName, Locality, Mutation, PersonVersion, Place, Rejection, UnitsOn,
-    View, ViewFault,
+    ViewFault,
 };
 
-pub(crate) fn request<V: View>(work: &Work<'_, V>, command: &RequestMove) -> Decided {
+pub(crate) fn request(work: &Work<'_>, command: &RequestMove) -> Decided {
     let host = match &command.destination {
         Destination::HouseholdOf(pin) => work.person(pin)?,
         _ => None,
@@ -92,8 +92,8 @@ pub(crate) fn request<V: View>(work: &Work<'_, V>, command: &RequestMove) -> Dec
 }
 
 /// Returns the new address if it is in the actor's area. `host` is the member whom they join.
-pub(crate) fn may_request<'a, V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn may_request<'a>(
+    work: &Work<'_>,
     command: &'a RequestMove,
     host: Option<&'a PersonVersion>,
 ) -> Result<&'a Place, Rejection> {
@@ -105,7 +105,7 @@ pub(crate) fn may_request<'a, V: View>(
     work.allowed(&Resource::Address(place)).map(|()| place)
 }
 
-pub(crate) fn answer<V: View>(work: &Work<'_, V>, command: &AnswerMove) -> Decided {
+pub(crate) fn answer(work: &Work<'_>, command: &AnswerMove) -> Decided {
     if let Err(rejection) = enabled(work) {
         return Ok(Err(rejection));
     }
@@ -132,7 +132,7 @@ pub(crate) fn answer<V: View>(work: &Work<'_, V>, command: &AnswerMove) -> Decid
     save(work, Change::default(), Some(&before), request)
 }
 
-fn confirm<V: View>(work: &Work<'_, V>, before: &Move) -> Decided {
+fn confirm(work: &Work<'_>, before: &Move) -> Decided {
     let (mut request, mut persons) = (before.clone(), Vec::new());
     for mover in &mut request.movers {
         if mover.state == MoverState::Waiting && acts_for(work, &mover.home.place()) {
@@ -147,7 +147,7 @@ fn confirm<V: View>(work: &Work<'_, V>, before: &Move) -> Decided {
 }
 
 /// Only the new ward withdraws, and only an old ward that was asked confirms or refuses.
-fn may_answer<V: View>(work: &Work<'_, V>, request: &Move) -> Result<(), Rejection> {
+fn may_answer(work: &Work<'_>, request: &Move) -> Result<(), Rejection> {
     let was_asked = |it: &Mover| it.state != MoverState::Exempt && acts_for(work, &it.home.place());
     let allowed = match work.envelope.command.name() {
         CommandName::WithdrawMove => acts_for(work, &request.place),
@@ -160,10 +160,7 @@ fn may_answer<V: View>(work: &Work<'_, V>, request: &Move) -> Result<(), Rejecti
 }
 
 /// Authorises the retry of an accepted request or answer.
-pub(crate) fn may_repeat<V: View>(
-    work: &Work<'_, V>,
-    number: u32,
-) -> Result<Result<(), Rejection>, ViewFault> {
+pub(crate) fn may_repeat(work: &Work<'_>, number: u32) -> Result<Result<(), Rejection>, ViewFault> {
     let missing = || ViewFault::Unreadable(format!("move request {number} is missing"));
     let request = work.view.move_request(number)?.ok_or_else(missing)?;
     Ok(match work.envelope.command {
@@ -172,13 +169,13 @@ pub(crate) fn may_repeat<V: View>(
     })
 }
 
-fn acts_for<V: View>(work: &Work<'_, V>, place: &Place) -> bool {
+fn acts_for(work: &Work<'_>, place: &Place) -> bool {
     work.allowed(&Resource::Address(place)).is_ok()
 }
 
 /// Checks the request against today's records, and completes it if nobody waits.
-fn advance<V: View>(
-    work: &Work<'_, V>,
+fn advance(
+    work: &Work<'_>,
     before: Option<&Move>,
     mut request: Move,
     persons: &[PersonVersion],
@@ -194,12 +191,7 @@ fn advance<V: View>(
     save(work, change, before, request)
 }
 
-fn save<V: View>(
-    work: &Work<'_, V>,
-    mut change: Change,
-    before: Option<&Move>,
-    mut request: Move,
-) -> Decided {
+fn save(work: &Work<'_>, mut change: Change, before: Option<&Move>, mut request: Move) -> Decided {
     if request.state != MoveState::Open {
         request.closed = Some(stamp(work));
         request.reason = work.envelope.command.reason().cloned();
@@ -237,7 +229,7 @@ fn home(units: UnitsOn<'_>, person: &PersonVersion) -> Locality {
     known.map_or_else(Locality::default, |it| Locality::of(it, it))
 }
 
-fn stamp<V>(work: &Work<'_, V>) -> Stamp {
+fn stamp(work: &Work<'_>) -> Stamp {
     let (actor, head) = (&work.envelope.actor, &work.envelope.head);
     Stamp {
         time: work.time,

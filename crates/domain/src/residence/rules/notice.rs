@@ -11,7 +11,7 @@ use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{AmendStay, NotifyStay};
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::{Denial, Resource};
 use crate::law::{Held, Rule};
 use crate::person::version::PersonVersion;
@@ -24,7 +24,7 @@ use crate::values::places::Place;
 const STAY_DAYS: u16 = 30;
 const HOUR_MS: i64 = 60 * 60 * 1_000;
 
-pub(crate) fn enter<V: View>(work: &Work<'_, V>, command: &NotifyStay) -> Decided {
+pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
     let (now, today) = (work.received(), work.day_received());
     // The place says enough: whoever may not enter anything there learns nothing about the guest. Nor does anybody else: a refusal because of a death would tell its day
     // to whoever tries one after the other.
@@ -64,7 +64,7 @@ pub(crate) fn enter<V: View>(work: &Work<'_, V>, command: &NotifyStay) -> Decide
     })))
 }
 
-pub(crate) fn amend<V: View>(work: &Work<'_, V>, command: &AmendStay) -> Decided {
+pub(crate) fn amend(work: &Work<'_>, command: &AmendStay) -> Decided {
     let Some(guest) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -102,8 +102,8 @@ pub(crate) const fn told_of(place: &Place, day: CalendarDate) -> Resource<'_> {
 }
 
 /// Policy on the place of the stay, and on the guest as that record stands or stood. Whoever has nothing to do with either hears the same whether or not there is a stay.
-pub(crate) fn may_amend<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn may_amend(
+    work: &Work<'_>,
     command: &AmendStay,
     guest: &PersonVersion,
     day: CalendarDate,
@@ -124,8 +124,8 @@ pub(crate) fn may_amend<V: View>(
 }
 
 /// The newest version of a stay: the person's own, or one that another record of the same person has.
-fn on_record<V: View>(
-    work: &Work<'_, V>,
+fn on_record(
+    work: &Work<'_>,
     guest: &PersonVersion,
     stay: StayId,
 ) -> Result<Option<ShortStay>, ViewFault> {

@@ -11,7 +11,7 @@ use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work, history};
-use crate::engine::state::view::{View, ViewFault};
+use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::law::{Held, Rule, years_at_most};
 use crate::mistakes::revision::Standing;
@@ -24,7 +24,7 @@ use crate::values::ids::{HouseholdId, VersionNumber};
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::values::places::{CountryCode, Place};
 
-pub(crate) fn register<V: View>(work: &Work<'_, V>, command: &RegisterHousehold) -> Decided {
+pub(crate) fn register(work: &Work<'_>, command: &RegisterHousehold) -> Decided {
     let persons = match persons(work, command)? {
         Ok(persons) => persons,
         Err(rejection) => return Ok(Err(rejection)),
@@ -36,8 +36,8 @@ pub(crate) fn register<V: View>(work: &Work<'_, V>, command: &RegisterHousehold)
 }
 
 /// The head first, then the others as they are named.
-fn persons<V: View>(
-    work: &Work<'_, V>,
+fn persons(
+    work: &Work<'_>,
     command: &RegisterHousehold,
 ) -> Result<Result<Vec<PersonVersion>, Rejection>, ViewFault> {
     let Some(head) = work.person(&command.pin)? else {
@@ -58,8 +58,8 @@ fn persons<V: View>(
 }
 
 /// A household of its own, wherever its members come from.
-fn settle<V: View>(
-    work: &Work<'_, V>,
+fn settle(
+    work: &Work<'_>,
     command: &RegisterHousehold,
     place: &Place,
     persons: &[PersonVersion],
@@ -121,11 +121,7 @@ fn settle<V: View>(
 }
 
 /// The same household, with another head.
-fn change_head<V: View>(
-    work: &Work<'_, V>,
-    command: &RegisterHousehold,
-    persons: &[PersonVersion],
-) -> Decided {
+fn change_head(work: &Work<'_>, command: &RegisterHousehold, persons: &[PersonVersion]) -> Decided {
     let Some(head) = persons.first() else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -191,7 +187,7 @@ fn change_head<V: View>(
     Ok(Ok(change))
 }
 
-pub(crate) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Decided {
+pub(crate) fn join(work: &Work<'_>, command: &JoinHousehold) -> Decided {
     let Some(current) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -249,8 +245,8 @@ pub(crate) fn join<V: View>(work: &Work<'_, V>, command: &JoinHousehold) -> Deci
 }
 
 /// What policy judges of somebody who joins a household: its place is where its members live.
-pub(crate) fn joined<'a, V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn joined<'a>(
+    work: &Work<'_>,
     person: &'a PersonVersion,
     with: &'a PersonVersion,
     day: CalendarDate,
@@ -264,8 +260,8 @@ pub(crate) fn joined<'a, V: View>(
 }
 
 /// Whether `host`, or a living member of the host's household, is a parent named at birth.
-pub(crate) fn joins_parent<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn joins_parent(
+    work: &Work<'_>,
     person: &PersonVersion,
     host: &PersonVersion,
 ) -> Result<bool, ViewFault> {
@@ -298,7 +294,7 @@ pub(crate) fn is_newborn_of(person: &PersonVersion, other: &PersonVersion) -> bo
         && parents().any(|link| link.recorded == VersionNumber(1) && is_other(link))
 }
 
-pub(crate) fn end<V: View>(work: &Work<'_, V>, command: &EndResidence) -> Decided {
+pub(crate) fn end(work: &Work<'_>, command: &EndResidence) -> Decided {
     let current = match work.on_record(&command.pin.into())? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -378,8 +374,8 @@ fn against_ground(command: &EndResidence, data: &PersonData, today: CalendarDate
 }
 
 /// What a death, a disappearance, or its annulment does to the household of a person.
-pub(crate) fn follow_life<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn follow_life(
+    work: &Work<'_>,
     person: &PersonVersion,
 ) -> Result<Households, ViewFault> {
     let mut households = Households::default();
@@ -434,8 +430,8 @@ pub(crate) fn is_newest(person: &PersonVersion, day: CalendarDate) -> bool {
 }
 
 /// Whether a household existed on a day. One that forms made has no known beginning.
-pub(crate) fn is_founded_by<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn is_founded_by(
+    work: &Work<'_>,
     household: HouseholdId,
     day: CalendarDate,
 ) -> Result<bool, ViewFault> {
@@ -479,8 +475,8 @@ pub(crate) fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> b
 }
 
 /// Whether somebody leaves others with whom he was registered.
-pub(crate) fn parts_a_household<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn parts_a_household(
+    work: &Work<'_>,
     persons: &[PersonVersion],
 ) -> Result<bool, ViewFault> {
     for household in persons.iter().filter_map(PersonVersion::household) {

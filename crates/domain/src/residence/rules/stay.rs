@@ -8,7 +8,6 @@ use crate::engine::command::{EndStay, RegisterStay};
 use crate::engine::event::EventKind;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::engine::state::view::View;
 use crate::law::policy::Resource;
 use crate::law::{Held, Rule};
 use crate::person::record::{PersonData, TemporaryStay};
@@ -22,7 +21,7 @@ const STAY_DAYS: u16 = 30;
 /// Months that it has at most, before it is renewed.
 const STAY_MONTHS: u16 = 24;
 
-pub(crate) fn register<V: View>(work: &Work<'_, V>, command: &RegisterStay) -> Decided {
+pub(crate) fn register(work: &Work<'_>, command: &RegisterStay) -> Decided {
     let Some(current) = work.person(&command.pin)? else {
         return Ok(Err(Rejection::PersonNotFound));
     };
@@ -36,8 +35,8 @@ pub(crate) fn register<V: View>(work: &Work<'_, V>, command: &RegisterStay) -> D
 }
 
 /// The version that has the stay, or the rules that it breaks.
-pub(crate) fn registered<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn registered(
+    work: &Work<'_>,
     command: &RegisterStay,
     current: &PersonVersion,
 ) -> Result<PersonVersion, Vec<Rule>> {
@@ -82,7 +81,7 @@ pub(crate) fn judged<'a>(
     }
 }
 
-pub(crate) fn end<V: View>(work: &Work<'_, V>, command: &EndStay) -> Decided {
+pub(crate) fn end(work: &Work<'_>, command: &EndStay) -> Decided {
     let current = match work.on_record(&command.pin.into())? {
         Ok(current) => current,
         Err(rejection) => return Ok(Err(rejection)),
@@ -137,8 +136,8 @@ fn renewed(command: &RegisterStay, current: &PersonVersion) -> Option<CalendarDa
 }
 
 /// The rules that this stay would break.
-fn broken<V: View>(
-    work: &Work<'_, V>,
+fn broken(
+    work: &Work<'_>,
     command: &RegisterStay,
     current: &PersonVersion,
     is_renewal: bool,

@@ -40,7 +40,7 @@ impl ApprovalCommand {
     /// The state cannot be read.
     pub fn decide(
         &self,
-        view: &impl View,
+        view: &dyn View,
         submitter: &Principal,
         now: Timestamp,
     ) -> Result<Result<(Approval, Vec<Approval>), DirectoryRule>, ViewFault> {
@@ -85,12 +85,12 @@ impl ApprovalCommand {
 }
 
 /// Whether these are two different, active officers of one agency.
-fn are_colleagues(view: &impl View, one: &Principal, other: &Principal) -> Result<bool, ViewFault> {
+fn are_colleagues(view: &dyn View, one: &Principal, other: &Principal) -> Result<bool, ViewFault> {
     let agency = agency_of(view, one)?;
     Ok(one != other && agency.is_some() && agency == agency_of(view, other)?)
 }
 
-fn agency_of(view: &impl View, officer: &Principal) -> Result<Option<EntryId>, ViewFault> {
+fn agency_of(view: &dyn View, officer: &Principal) -> Result<Option<EntryId>, ViewFault> {
     let active = view
         .entry(EntryKind::Officer, officer)?
         .filter(|it| !it.entry.suspended);

@@ -50,7 +50,7 @@ impl EntryVersion {
     /// The time of the latest version that passes a test against its predecessor, or of the first.
     fn last_time(
         &self,
-        view: &impl DirectoryView,
+        view: &dyn View,
         test: impl Fn(&Self, &Self) -> bool,
     ) -> Result<i64, ViewFault> {
         let mut it = self.clone();
@@ -70,7 +70,7 @@ impl EntryVersion {
     /// Whether this account needs approval before it can use a purpose of its organisation.
     pub fn awaits_approval(
         &self,
-        view: &impl DirectoryView,
+        view: &dyn View,
         organisation: &Self,
         purpose: &Self,
     ) -> Result<bool, ViewFault> {

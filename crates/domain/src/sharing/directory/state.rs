@@ -153,4 +153,4 @@ pub trait DirectoryView: View {
     }
 }
 
-impl<V: View> DirectoryView for V {}
+impl<V: View + ?Sized> DirectoryView for V {}

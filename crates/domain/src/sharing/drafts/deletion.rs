@@ -18,7 +18,7 @@ pub const RESTORE_PRINCIPAL: &str = "restore";
 /// # Errors
 /// The state cannot be read.
 pub fn open_deletions(
-    view: &impl View,
+    view: &dyn View,
     record: &PersonVersion,
 ) -> Result<Vec<DraftVersion>, ViewFault> {
     let mut found = Vec::new();
@@ -49,7 +49,7 @@ pub fn open_deletions(
 /// # Errors
 /// The state cannot be read.
 pub fn is_deleted_for(
-    view: &impl View,
+    view: &dyn View,
     person: PersonId,
     officer: &Principal,
 ) -> Result<bool, ViewFault> {

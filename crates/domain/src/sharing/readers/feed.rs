@@ -28,9 +28,9 @@ type IsListed<'a> = &'a dyn Fn(PersonId, u64) -> Read<bool>;
 type Standing = Vec<(EventKind, PersonId)>;
 
 /// A grant, as one reader uses it.
-pub struct Subscriber<'a, V> {
+pub struct Subscriber<'a> {
     /// The registry.
-    pub view: &'a V,
+    pub view: &'a dyn EventLog,
     /// The list by which the subscriber knows its area.
     pub units: UnitsOn<'a>,
     /// A person's home must lie in all of these.
@@ -69,7 +69,7 @@ struct Bearing {
     gains_listing: bool,
 }
 
-impl<V: EventLog> Subscriber<'_, V> {
+impl Subscriber<'_> {
     /// Whether a step can concern the subscriber, as far as its kind and version tell.
     #[must_use]
     pub fn may_hear(&self, event: &crate::Event) -> bool {

@@ -9,13 +9,9 @@ use crate::sharing::directory::{
     ApprovalCommand, Details, DirectoryChange, DirectoryKey, DirectoryRule, DirectoryValue,
     DirectoryView as _, Entry, EntryKind, EntryVersion, Terms,
 };
-use crate::{Accepted, Command, Mutation, Rejection, VersionNumber, View, ViewFault};
+use crate::{Accepted, Command, Mutation, Rejection, VersionNumber, ViewFault};
 
-pub(crate) fn decide<V: View>(
-    work: &Work<'_, V>,
-    command: &DirectoryChange,
-    terms: Option<&Terms>,
-) -> Decided {
+pub(crate) fn decide(work: &Work<'_>, command: &DirectoryChange, terms: Option<&Terms>) -> Decided {
     if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&Resource::Units)) {
         return Ok(Err(rejection));
     }
@@ -69,7 +65,7 @@ pub(crate) fn decide<V: View>(
     Ok(Ok(Change::without_version(accepted, mutations)))
 }
 
-pub(crate) fn decide_approval<V: View>(work: &Work<'_, V>, command: &ApprovalCommand) -> Decided {
+pub(crate) fn decide_approval(work: &Work<'_>, command: &ApprovalCommand) -> Decided {
     if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&Resource::Units)) {
         return Ok(Err(rejection));
     }
@@ -87,9 +83,7 @@ pub(crate) fn decide_approval<V: View>(work: &Work<'_, V>, command: &ApprovalCom
 }
 
 /// Refuses an office code that contradicts the actor's entry.
-pub(crate) fn at_own_office<V: View>(
-    work: &Work<'_, V>,
-) -> Result<Result<(), Rejection>, ViewFault> {
+pub(crate) fn at_own_office(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewFault> {
     let envelope = work.envelope;
     // The service writes the office code of a search approval. A retried queued command keeps the
     // office that took it in, wherever its reviewer sits.
@@ -110,7 +104,7 @@ pub(crate) fn at_own_office<V: View>(
     })
 }
 
-pub(crate) fn enabled<V>(work: &Work<'_, V>) -> Result<(), Rejection> {
+pub(crate) fn enabled(work: &Work<'_>) -> Result<(), Rejection> {
     if work.features.level < work.envelope.command.required_level() {
         let rule = DirectoryRule::NotEnabled;
         return Err(Rejection::DirectoryRefused { rule });
@@ -118,8 +112,8 @@ pub(crate) fn enabled<V>(work: &Work<'_, V>) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn broken_rule<V: View>(
-    work: &Work<'_, V>,
+fn broken_rule(
+    work: &Work<'_>,
     entry: &Entry,
     is_approval: bool,
 ) -> Result<Option<DirectoryRule>, ViewFault> {

@@ -18,13 +18,13 @@ use crate::sharing::drafts::{
 };
 use crate::{
     Accepted, AreaCode, CommandName, EventKind, LegalBasis, Mutation, PersonId, PersonRef,
-    PersonVersion, Reason, Rejection, VersionNumber, View, ViewFault,
+    PersonVersion, Reason, Rejection, VersionNumber, ViewFault,
 };
 
 /// What a version takes beside its content.
 const OVERHEAD_BYTES: u64 = 512;
 
-pub(crate) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
+pub(crate) fn save(work: &Work<'_>, draft: &Draft) -> Decided {
     if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&Resource::UnreadRecord)) {
         return Ok(Err(rejection));
     }
@@ -102,8 +102,8 @@ pub(crate) fn save<V: View>(work: &Work<'_, V>, draft: &Draft) -> Decided {
 }
 
 /// Repeats a deletion from before feature level 4, so that it becomes a request to void.
-pub(crate) fn repeat_deletion<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn repeat_deletion(
+    work: &Work<'_>,
     record: &PersonVersion,
     saved: DraftVersion,
 ) -> Result<Change, ViewFault> {
@@ -120,8 +120,8 @@ pub(crate) fn repeat_deletion<V: View>(
 
 /// Opens the request to void a deleted person, or withdraws the actor's own. A deletion is always
 /// accepted: obstacles to voiding are checked when the second officer decides.
-fn follow_deletion<V: View>(
-    work: &Work<'_, V>,
+fn follow_deletion(
+    work: &Work<'_>,
     change: &mut Change,
     record: &PersonVersion,
     deletes: bool,
@@ -156,8 +156,8 @@ fn follow_deletion<V: View>(
 }
 
 /// Counts a version towards its author's daily quota.
-fn charge<V: View>(
-    work: &Work<'_, V>,
+fn charge(
+    work: &Work<'_>,
     draft: &Draft,
 ) -> Result<Result<Option<Mutation>, Rejection>, ViewFault> {
     if !work.has(Feature::DraftQuota) {
@@ -179,7 +179,7 @@ fn charge<V: View>(
     Ok(Ok(Some(Mutation::SetDirectory(key, used))))
 }
 
-pub(crate) fn reserve<V: View>(work: &Work<'_, V>, command: &ReservePin) -> Decided {
+pub(crate) fn reserve(work: &Work<'_>, command: &ReservePin) -> Decided {
     if let Err(rejection) =
         enabled(work).and_then(|()| work.allowed(&Resource::BirthPlace(&command.place)))
     {
@@ -222,8 +222,8 @@ pub(crate) fn reserve<V: View>(work: &Work<'_, V>, command: &ReservePin) -> Deci
     }))
 }
 
-fn store<V: View>(
-    work: &Work<'_, V>,
+fn store(
+    work: &Work<'_>,
     mut draft: Draft,
     subject: Option<PersonId>,
     before: Option<DraftVersion>,

@@ -4,11 +4,11 @@ use crate::cards::{CardStep, CardView as _};
 use crate::engine::rules::work::Work;
 use crate::law::policy::Denial;
 use crate::sharing::directory::{Details, DirectoryView as _, EntryVersion, Officer};
-use crate::{Command, Principal, Rejection, Role, View, ViewFault};
+use crate::{Command, Principal, Rejection, Role, ViewFault};
 
 /// Refuses the actor as the second officer of a step that `first` took.
-pub(crate) fn may_follow<V: View>(
-    work: &Work<'_, V>,
+pub(crate) fn may_follow(
+    work: &Work<'_>,
     first: &Principal,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     let actor = &work.envelope.actor.principal;
@@ -23,9 +23,7 @@ pub(crate) fn may_follow<V: View>(
 }
 
 /// Applies [`may_follow`] to the approval or review of a card file.
-pub(crate) fn may_pass_card<V: View>(
-    work: &Work<'_, V>,
-) -> Result<Result<(), Rejection>, ViewFault> {
+pub(crate) fn may_pass_card(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewFault> {
     let Command::Card(command) = &work.envelope.command else {
         return Ok(Ok(()));
     };

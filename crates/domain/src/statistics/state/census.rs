@@ -53,7 +53,7 @@ impl Census {
     /// The state could not be read.
     pub fn facts(
         self,
-        view: &impl View,
+        view: &dyn View,
         versions: &[&PersonVersion],
     ) -> Result<Vec<Fact>, ViewFault> {
         let Some(newest) = versions.last().filter(|_| self.has(Feature::TermIndex)) else {

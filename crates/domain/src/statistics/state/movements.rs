@@ -56,7 +56,7 @@ impl<'a> Address<'a> {
 /// The monthly movements, and the yearly deaths and flows. `versions` is oldest first.
 pub(crate) fn facts(
     census: Census,
-    view: &impl View,
+    view: &dyn View,
     versions: &[&PersonVersion],
 ) -> Result<Vec<Fact>, ViewFault> {
     let Some(newest) = versions
@@ -134,7 +134,7 @@ fn stays(units: UnitsOn<'_>, old: &Place, new: &Place) -> bool {
 /// The units in force when a version was written. A reform that was entered later is left out,
 /// even if it is backdated, because a reform rewrites no counts.
 fn units_known_to<'a>(
-    view: &'a impl View,
+    view: &'a dyn View,
     version: &PersonVersion,
 ) -> Result<UnitsOn<'a>, ViewFault> {
     let written = &version.provenance;

@@ -46,7 +46,7 @@ impl PlaceOf {
     /// The history cannot be read.
     pub fn named<'a>(
         self,
-        view: &impl View,
+        view: &dyn View,
         list: UnitsOn<'a>,
         person: &PersonVersion,
     ) -> Result<NamedPlace<'a>, ViewFault> {
@@ -64,7 +64,7 @@ impl PlaceOf {
     /// The history cannot be read.
     pub fn recorded_on(
         self,
-        view: &impl View,
+        view: &dyn View,
         record: (PersonId, VersionNumber),
         place: &Place,
     ) -> Result<Option<CalendarDate>, ViewFault> {
@@ -100,7 +100,7 @@ impl PlaceOf {
     /// The latest version that entered these units. A merge, parting or reversal only copies them.
     fn source(
         self,
-        view: &impl View,
+        view: &dyn View,
         (person, last): (PersonId, VersionNumber),
         place: &Place,
     ) -> Result<Option<PersonVersion>, ViewFault> {
@@ -167,7 +167,7 @@ fn same_units(one: &Place, other: &Place) -> bool {
 /// # Errors
 /// The history cannot be read.
 pub fn may_settle(
-    view: &impl View,
+    view: &dyn View,
     list: UnitsOn<'_>,
     person: &PersonVersion,
     area: AreaCode,

@@ -15,7 +15,7 @@ use crate::registers::rules::{Read, carried_reason, holder};
 pub(super) struct Imports(Vec<(Card, bool)>);
 
 impl Imports {
-    pub(super) fn consider(&mut self, own: &impl Tables, later: Card, on_hold: bool) -> Read<()> {
+    pub(super) fn consider(&mut self, own: &dyn Tables, later: Card, on_hold: bool) -> Read<()> {
         if step(own, &later, on_hold)?.is_some() {
             self.0.push((later, on_hold));
         }
@@ -26,7 +26,7 @@ impl Imports {
         self.0.is_empty()
     }
 
-    pub(super) fn commands(mut self, own: &impl Tables) -> Read<Vec<(String, Command)>> {
+    pub(super) fn commands(mut self, own: &dyn Tables) -> Read<Vec<(String, Command)>> {
         // Newest first: each removal makes the card before it current, for its own steps. A
         // corrected row follows the removal of the mistaken one.
         let known = own.card_number(&CardKey::Total)?;
@@ -63,7 +63,7 @@ impl Imports {
     }
 }
 
-fn step(own: &impl Tables, later: &Card, on_hold: bool) -> Read<Option<(CardStep, &'static str)>> {
+fn step(own: &dyn Tables, later: &Card, on_hold: bool) -> Read<Option<(CardStep, &'static str)>> {
     // A state that only the list gave returns with the list.
     if !later.imported || later.version.get() == 1 {
         return Ok(None);

@@ -5,9 +5,9 @@ use crate::civil::rules::kinship::{Line, kinship, linked};
 use crate::civil::rules::reciprocal_links::half_of;
 use crate::engine::gates::Feature;
 use crate::law::Rule;
-use crate::{FindingCode, RelationshipRole as Role, View, ViewFault};
+use crate::{FindingCode, RelationshipRole as Role, ViewFault};
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Checks the marriages of the `settled` records, and of those whose parents or grandparents
     /// have changed.
     pub(crate) fn recheck_kinship(&mut self, mut settled: Vec<At>) -> Result<(), ViewFault> {

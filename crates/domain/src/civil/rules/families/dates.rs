@@ -7,7 +7,7 @@ use crate::civil::rules::reciprocal_links::half_of;
 use crate::engine::rules::change::Staged;
 use crate::law::Rule;
 use crate::person::rules::plausibility::is_parent_age;
-use crate::{FindingCode, Link, PersonVersion, RelationshipRole as Role, View, ViewFault};
+use crate::{FindingCode, Link, PersonVersion, RelationshipRole as Role, ViewFault};
 
 /// Whether a finding applies to a link that `own` has to `other`.
 fn applies(code: FindingCode, link: &Link, own: &PersonVersion, other: &PersonVersion) -> bool {
@@ -51,7 +51,7 @@ pub(crate) fn at_linking(
         .collect()
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Updates the findings of a record's links, in both halves, after a date has changed.
     pub(crate) fn recheck_dates(&mut self, at: At) -> Result<(), ViewFault> {
         use FindingCode::{MarriedUnderAge, ParentAgeImplausible, ParentDiedBeforeBirth};

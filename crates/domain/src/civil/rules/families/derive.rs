@@ -20,7 +20,7 @@ use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
     PersonData, PersonId, PersonName, PersonVersion, Place, Rejection, RelatedPerson,
-    RelationshipRole as Role, View, ViewFault,
+    RelationshipRole as Role, ViewFault,
 };
 
 /// How often one record is derived at most. A repeat follows only a change to a marriage.
@@ -36,7 +36,7 @@ pub(crate) struct Open {
     visits: u8,
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Derives the families that the command's own records affect.
     pub(crate) fn follow_command(mut self) -> Result<Result<(), Rejection>, ViewFault> {
         let asked = Arc::clone(&self.after(0).data);

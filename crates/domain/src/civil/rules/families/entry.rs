@@ -8,8 +8,8 @@ use crate::civil::rules::death_links::died;
 use crate::engine::rules::work::Work;
 use crate::{
     Command, DuplicateStep, FieldValue, Link, LinkEnding, MaritalStatus, PersonData, PersonField,
-    PersonVersion, Rejection, RelatedPerson, RelationshipKind, RelationshipRole as Role, View,
-    ViewFault, legacy,
+    PersonVersion, Rejection, RelatedPerson, RelationshipKind, RelationshipRole as Role, ViewFault,
+    legacy,
 };
 
 /// The fields that name a relative, and the link from which each is derived.
@@ -33,10 +33,7 @@ pub(crate) fn relative(data: &PersonData, field: PersonField) -> Option<&Related
 }
 
 /// Puts the entered values into the data of a stored version.
-pub(crate) fn open<V: View>(
-    work: &Work<'_, V>,
-    version: &mut PersonVersion,
-) -> Result<(), ViewFault> {
+pub(crate) fn open(work: &Work<'_>, version: &mut PersonVersion) -> Result<(), ViewFault> {
     if version.entered.is_none() {
         return legacy::entered::recover(work, version);
     }
@@ -76,7 +73,7 @@ pub(crate) fn open_successor(
     }
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Enters what the command implies beyond its own fields and links. `asked` is the data that
     /// it gave to its first record.
     pub(crate) fn enter_command(

@@ -12,7 +12,7 @@ use crate::values::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
     PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
-    Residence, ResidenceEnding, View, ViewFault, fold,
+    Residence, ResidenceEnding, ViewFault, fold,
 };
 
 pub(crate) const HEAD: &str = "household.head";
@@ -44,7 +44,7 @@ fn folded_address(data: &PersonData) -> Option<String> {
     Some(fold(data.permanent_residence.detail.as_ref()?.as_str()))
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Gives a record the residence that its form states, or flags why it cannot have it.
     pub(crate) fn settle_household(&mut self, at: At) -> Result<(), ViewFault> {
         let data = Arc::clone(&self.after(at).data);

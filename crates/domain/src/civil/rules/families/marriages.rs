@@ -12,7 +12,7 @@ use crate::civil::rules::reciprocal_links::{at_once, overlaps};
 use crate::law::Rule;
 use crate::{
     CalendarDate, CommandName, DeathDate, FindingCode, Link, LinkEnding, MaritalStatus, PersonData,
-    RelatedPerson, RelationshipRole as Role, Sex, VersionNumber, View, ViewFault,
+    RelatedPerson, RelationshipRole as Role, Sex, VersionNumber, ViewFault,
 };
 
 /// What one person's form says about a marriage with another, from weakest to strongest.
@@ -31,7 +31,7 @@ fn is_valid(link: &Link) -> bool {
     link.tie == Role::Spouse && !link.is_void()
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     pub(crate) fn derive_marriages(&mut self, at: At) -> Result<(), ViewFault> {
         let decided = self.decided(at, Role::Spouse)?;
         for link @ (place, other) in

@@ -14,7 +14,7 @@ use crate::values::address::streets_agree;
 use crate::{
     Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,
     MaritalStatus, Member, PersonData, PersonField, PersonId, PersonVersion, Place, Rejection,
-    RelatedPerson, Relation, RelationToHead, RelationshipRole as Role, View, ViewFault,
+    RelatedPerson, Relation, RelationToHead, RelationshipRole as Role, ViewFault,
 };
 
 pub(crate) const RELATION: &str = "household.relation";
@@ -43,7 +43,7 @@ fn queries_relation(finding: &crate::Finding) -> bool {
     finding.code.is_of_family() && [RELATION, ADDRESS].contains(&finding.field.as_str())
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     fn household(&mut self, id: HouseholdId) -> Result<&mut HouseholdVersion, ViewFault> {
         self.change.households.of(self.work, id)
     }

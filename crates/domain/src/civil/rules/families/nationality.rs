@@ -10,9 +10,7 @@ use super::{At, Family};
 use crate::civil::rules::death_links::lasts;
 use crate::civil::rules::naming;
 use crate::engine::gates::Feature;
-use crate::{
-    Link, PersonData, PersonField, PersonVersion, RelationshipRole as Role, View, ViewFault,
-};
+use crate::{Link, PersonData, PersonField, PersonVersion, RelationshipRole as Role, ViewFault};
 
 fn is_registered(person: &PersonVersion, link: &Link, tie: Role) -> bool {
     link.tie == tie && !link.from_forms && link.recorded.get() > 1 && lasts(person, link)
@@ -31,7 +29,7 @@ pub(crate) fn lacks_nationality(person: &PersonVersion) -> bool {
         })
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     pub(crate) fn show_nationalities(
         &mut self,
         at: At,

@@ -8,7 +8,7 @@ use super::{At, Family};
 use crate::civil::rules::death_links::{died, is_taken_by, lasts};
 use crate::person::rules::plausibility::is_parent_age;
 use crate::{
-    FindingCode, Link, LinkEnding, PersonData, RelatedPerson, RelationshipRole as Role, Sex, View,
+    FindingCode, Link, LinkEnding, PersonData, RelatedPerson, RelationshipRole as Role, Sex,
     ViewFault,
 };
 
@@ -18,7 +18,7 @@ fn parents(data: &PersonData) -> [Option<&RelatedPerson>; 2] {
     [data.father.as_ref(), data.mother.as_ref()]
 }
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Makes the links from forms agree with the form and the lists, where no office has decided.
     pub(crate) fn derive_parents(&mut self, at: At) -> Result<(), ViewFault> {
         if self.after(at).is_test() {

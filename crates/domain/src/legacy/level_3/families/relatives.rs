@@ -9,10 +9,10 @@ use crate::engine::rules::change::Staged;
 use crate::values::limits::LINKS_MAX;
 use crate::{
     CalendarDate, EventKind, FindingCode, Link, LinkEnd, LinkEnding, MaritalStatus, PersonData,
-    Pin, Place, RelatedPerson, RelationshipRole as Role, Sex, View, ViewFault,
+    Pin, Place, RelatedPerson, RelationshipRole as Role, Sex, ViewFault,
 };
 
-impl<V: View> Family<'_, V> {
+impl Family<'_> {
     /// Makes the links that the record lacks, or flags why it cannot have them.
     pub(super) fn link_relatives(&mut self, at: At) -> Result<(), ViewFault> {
         let data = Arc::clone(&self.after(at).data);

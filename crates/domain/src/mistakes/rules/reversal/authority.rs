@@ -10,7 +10,7 @@ use crate::registers::rules::officer;
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonVersion,
-    Rejection, Reversal, RevertEvent, RevertStep, VersionNumber, View,
+    Rejection, Reversal, RevertEvent, RevertStep, VersionNumber,
 };
 
 /// Returns the command whose authority a reversal needs.
@@ -28,8 +28,8 @@ fn annulling(effect: EventEffect, made: &PersonVersion) -> CommandName {
 }
 
 /// Checks the actor's role and area. Other areas learn nothing about the history.
-pub(super) fn of_office<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn of_office(
+    work: &Work<'_>,
     command: &RevertEvent,
     current: &PersonVersion,
     day: CalendarDate,
@@ -105,8 +105,8 @@ pub(super) fn of_office<V: View>(
 }
 
 /// Checks the document, and the officer's relation to the event and its persons.
-pub(super) fn of_officer<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn of_officer(
+    work: &Work<'_>,
     command: &RevertEvent,
     event: &Event,
 ) -> Result<(), Stop> {

@@ -10,10 +10,10 @@ use crate::mistakes::rules::annulment;
 use crate::person::rules::{findings, registration};
 use crate::{
     CommandName, Death, DeathDate, EventKind, Finding, FindingCode, LinkEnding, RelationshipRole,
-    RevertRule, View,
+    RevertRule,
 };
 
-pub(super) fn revert<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Change, Stop> {
+pub(super) fn revert(work: &Work<'_>, event: &Event) -> Result<Change, Stop> {
     let dead = event.subject();
     if dead.made.version.get() == 1 {
         return Err(naming(RevertRule::NotReversible, &dead.made));
@@ -35,11 +35,7 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, event: &Event) -> Result<Chang
     )?)
 }
 
-pub(super) fn redate<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    date: DeathDate,
-) -> Result<Change, Stop> {
+pub(super) fn redate(work: &Work<'_>, mut event: Event, date: DeathDate) -> Result<Change, Stop> {
     let old = recorded(&event)?;
     if old.date == date {
         return Err(RevertRule::SameDate.into());
@@ -95,11 +91,7 @@ fn recorded(event: &Event) -> Result<&Death, Stop> {
 
 /// Refuses if the dead person's spouse has remarried, or a ward has another guardian, unless that
 /// was after the new `date` of death.
-fn check_successors<V: View>(
-    work: &Work<'_, V>,
-    event: &Event,
-    date: Option<DeathDate>,
-) -> Result<(), Stop> {
+fn check_successors(work: &Work<'_>, event: &Event, date: Option<DeathDate>) -> Result<(), Stop> {
     let dead = event.subject();
     for link in dead
         .next

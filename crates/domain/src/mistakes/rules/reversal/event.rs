@@ -13,7 +13,7 @@ use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::{
     CalendarDate, CommandName, DeathDate, EventKind, HouseholdId, HouseholdVersion, Link, PersonId,
-    PersonVersion, Reversal, RevertRule, VersionNumber, View, ViewFault,
+    PersonVersion, Reversal, RevertRule, VersionNumber, ViewFault,
 };
 
 /// One record that an event touched. Except in `stored`, the data holds entered values.
@@ -85,8 +85,8 @@ pub(super) struct HouseholdPast {
 }
 
 impl HouseholdPast {
-    pub(super) fn read<V: View>(
-        work: &Work<'_, V>,
+    pub(super) fn read(
+        work: &Work<'_>,
         id: HouseholdId,
         event: &PersonVersion,
     ) -> Result<Self, ViewFault> {
@@ -141,8 +141,8 @@ impl HouseholdPast {
 }
 
 impl Event {
-    pub(super) fn read<V: View>(
-        work: &Work<'_, V>,
+    pub(super) fn read(
+        work: &Work<'_>,
         person: PersonId,
         number: VersionNumber,
     ) -> Result<Self, Stop> {
@@ -271,8 +271,8 @@ impl Event {
 }
 
 impl Party {
-    fn read<V: View>(
-        work: &Work<'_, V>,
+    fn read(
+        work: &Work<'_>,
         person: PersonId,
         event: &PersonVersion,
         effect: EventEffect,
@@ -293,8 +293,8 @@ impl Party {
         Self::of(work, stored, at, is_own).map(Some)
     }
 
-    fn of<V: View>(
-        work: &Work<'_, V>,
+    fn of(
+        work: &Work<'_>,
         stored: Vec<PersonVersion>,
         at: usize,
         is_own: bool,
@@ -316,11 +316,7 @@ impl Party {
 
     /// Removes the other person's values from an event that was entered during a merge, if the
     /// records have since been parted.
-    fn forget_parted<V: View>(
-        &mut self,
-        work: &Work<'_, V>,
-        effect: EventEffect,
-    ) -> Result<(), ViewFault> {
+    fn forget_parted(&mut self, work: &Work<'_>, effect: EventEffect) -> Result<(), ViewFault> {
         for parted in Parted::of(self.stored.iter()) {
             if !parted.filled.contains(&self.before.version) {
                 continue;
@@ -353,9 +349,9 @@ impl Party {
 
     /// Returns a later merge that would have taken a value of the closed record, had the event not
     /// been entered. Taking the event back would leave the person without that value.
-    pub(super) fn hindered_merge<V: View>(
+    pub(super) fn hindered_merge(
         &self,
-        work: &Work<'_, V>,
+        work: &Work<'_>,
     ) -> Result<Option<&PersonVersion>, ViewFault> {
         let numbers = [&self.before, &self.made].map(|it| self.version(it.version));
         let [Some(before), Some(made)] = numbers else {
@@ -384,10 +380,7 @@ impl Party {
     }
 
     /// Returns a record that the reversal changes although the event did not.
-    pub(super) fn untouched<V: View>(
-        work: &Work<'_, V>,
-        person: PersonId,
-    ) -> Result<Self, ViewFault> {
+    pub(super) fn untouched(work: &Work<'_>, person: PersonId) -> Result<Self, ViewFault> {
         let party = Self::of(work, history(work.view, person)?, 0, false)?;
         Ok(Self {
             before: party.made.clone(),

@@ -16,7 +16,7 @@ use crate::person::timeline::Item;
 use crate::residence::rules::stay;
 use crate::{
     CalendarDate, CommandName, DeathDate, EventKind, PersonField as Field, PersonVersion,
-    RegisterStay, Rejection, RelationshipRole, RevertRule, View,
+    RegisterStay, Rejection, RelationshipRole, RevertRule,
 };
 
 fn changes(item: Item, old: &PersonVersion, new: &PersonVersion) -> bool {
@@ -47,7 +47,7 @@ pub(super) fn stay_begun(party: &Party) -> Option<RegisterStay> {
     })
 }
 
-pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
     let party = &mut event.parties[0];
     for item in items(party) {
         check_later(party, item)?;
@@ -69,11 +69,7 @@ fn forget_later_lists(party: &mut Party) {
     entered.is_list_read &= entered.listed.len() == count;
 }
 
-pub(super) fn redate<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    day: CalendarDate,
-) -> Result<Change, Stop> {
+pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Result<Change, Stop> {
     let party = &mut event.parties[0];
     let earlier =
         Vec::from_iter(party.stored.iter().rev().filter(|it| {
@@ -126,7 +122,7 @@ fn check_later(party: &Party, item: Item) -> Result<(), Stop> {
 }
 
 /// Refuses if a later event has relied on the value.
-fn check_users<V: View>(work: &Work<'_, V>, party: &Party, item: Item) -> Result<(), Stop> {
+fn check_users(work: &Work<'_>, party: &Party, item: Item) -> Result<(), Stop> {
     use CommandName::{MergeRecords, RecordDeath};
     let Item::Field(field) = item else {
         return Ok(());
@@ -181,11 +177,7 @@ fn check_users<V: View>(work: &Work<'_, V>, party: &Party, item: Item) -> Result
     Ok(())
 }
 
-fn finish<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    date: Option<DeathDate>,
-) -> Result<Change, Stop> {
+fn finish(work: &Work<'_>, mut event: Event, date: Option<DeathDate>) -> Result<Change, Stop> {
     let party = &mut event.parties[0];
     let (items, current) = (items(party), party.stored[0].clone());
     if items.is_empty() {

@@ -14,7 +14,7 @@ use crate::mistakes::revision::EventEffect;
 use crate::{
     CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus, PersonId,
     PersonVersion, Rejection, RelationshipKind, RelationshipRole as Role, RevertRule,
-    VersionNumber, View,
+    VersionNumber,
 };
 
 /// A link in the records of the event's two persons.
@@ -83,7 +83,7 @@ impl Pair {
     }
 }
 
-pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
     let pair = Pair::of(&event)?;
     pair.check_end(&event, |_, _| true)?;
     for (at, place) in pair.halves {
@@ -113,7 +113,7 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
     Ok(event.into_change(link::ended(pair.bond), None))
 }
 
-fn struck_out<V: View>(work: &Work<'_, V>, recorded: VersionNumber) -> LinkEnd {
+fn struck_out(work: &Work<'_>, recorded: VersionNumber) -> LinkEnd {
     LinkEnd {
         how: LinkEnding::Corrected,
         date: work.today().into(),
@@ -122,7 +122,7 @@ fn struck_out<V: View>(work: &Work<'_, V>, recorded: VersionNumber) -> LinkEnd {
 }
 
 /// Refuses if the person has since been registered with the other one as that kind of relative.
-fn check_seat<V: View>(work: &Work<'_, V>, party: &Party, link: &Link) -> Result<(), Stop> {
+fn check_seat(work: &Work<'_>, party: &Party, link: &Link) -> Result<(), Stop> {
     let Some(id) = party.next.household() else {
         return Ok(());
     };
@@ -134,7 +134,7 @@ fn check_seat<V: View>(work: &Work<'_, V>, party: &Party, link: &Link) -> Result
     blocked_by(last_move(&party.stored).filter(|it| relies && it.version > party.made.version))
 }
 
-pub(super) fn reopen<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+pub(super) fn reopen(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
     let pair = Pair::of(&event)?;
     pair.check_end(&event, |_, _| true)?;
     for (at, place) in pair.halves {
@@ -191,7 +191,7 @@ fn open_records(event: &Event) -> Vec<PersonId> {
 }
 
 /// Ends the links from forms that came with a ruling or a void. Only that had left room for them.
-pub(super) fn drop_consequent<V: View>(work: &Work<'_, V>, event: &mut Event) {
+pub(super) fn drop_consequent(work: &Work<'_>, event: &mut Event) {
     let open = open_records(event);
     for party in event.parties.iter_mut().filter(|it| !it.next.is_closed()) {
         for new in &mut party.next.links {
@@ -204,8 +204,8 @@ pub(super) fn drop_consequent<V: View>(work: &Work<'_, V>, event: &mut Event) {
 }
 
 /// Returns an event after the version `since` that has taken the place of a link.
-pub(super) fn rival<'a, V: View>(
-    work: &Work<'_, V>,
+pub(super) fn rival<'a>(
+    work: &Work<'_>,
     party: &'a Party,
     link: &Link,
     since: VersionNumber,
@@ -256,11 +256,7 @@ fn reopened(party: &Party, place: usize, successor: &Link) -> Option<VersionNumb
     Some(restored.version)
 }
 
-pub(super) fn redate<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    day: CalendarDate,
-) -> Result<Change, Stop> {
+pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Result<Change, Stop> {
     let pair = Pair::of(&event)?;
     pair.check_end(&event, |link, end| {
         link.is_void() || end.date.certainly_before(day.into())

@@ -24,14 +24,11 @@ use crate::{
     EndStay, EntryRef, Envelope, Finding, FindingCode, HouseholdId, JoinHousehold, Mutation,
     NewMember, OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
     RegisterHousehold, Rejection, RelationshipRole, RevertEvent, RevertRule, RevertStep,
-    VersionNumber, View, ViewFault,
+    VersionNumber, ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
-pub(super) fn other_pin<V: View>(
-    work: &Work<'_, V>,
-    person: &PersonVersion,
-) -> Result<Option<Pin>, ViewFault> {
+pub(super) fn other_pin(work: &Work<'_>, person: &PersonVersion) -> Result<Option<Pin>, ViewFault> {
     let (command, subject) = (&work.envelope.command, work.envelope.command.subject());
     for &pin in subject
         .iter()
@@ -50,7 +47,7 @@ pub(super) fn pin_of(party: &Party) -> Option<Pin> {
     party.made.revision.entered_under.or(party.next.pin)
 }
 
-pub(crate) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decided {
+pub(crate) fn part(work: &Work<'_>, command: &Duplicate) -> Decided {
     let mut plain = match duplicate::decide(work, command)? {
         Ok(change) => change,
         refused => return Ok(refused),
@@ -88,7 +85,7 @@ pub(crate) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decided 
     attempts.dedup();
     for moved in attempts.into_iter().filter(|it| !it.is_empty()) {
         let needs_officer = is_used || moved.len().min(named.len()) < later.len();
-        let view = OverlayView::new(work.view as &dyn View);
+        let view = OverlayView::new(work.view);
         let &Work {
             envelope,
             sent,
@@ -128,7 +125,7 @@ pub(crate) fn part<V: View>(work: &Work<'_, V>, command: &Duplicate) -> Decided 
 
 /// Whether somebody joined the kept record's household during the merge. The event does not say
 /// which of the two PINs named the host.
-fn has_newcomer<V: View>(work: &Work<'_, V>, merged: &PersonVersion) -> Result<bool, ViewFault> {
+fn has_newcomer(work: &Work<'_>, merged: &PersonVersion) -> Result<bool, ViewFault> {
     let Some(id) = merged.household() else {
         return Ok(false);
     };
@@ -192,7 +189,7 @@ fn flag(change: &mut Change, needs_officer: bool) {
 const DEPENDENTS_MAX: usize = 16;
 
 /// The view is dynamic so that the rules are not compiled a second time for each store.
-type Overlay<'a> = OverlayView<'a, dyn View + 'a>;
+type Overlay<'a> = OverlayView<'a>;
 
 /// Several changes within one command, each of which sees the earlier ones.
 struct Steps<'a> {
@@ -374,8 +371,8 @@ impl<'a> Steps<'a> {
 }
 
 /// Returns the command that enters an event again, under the PINs that it was entered under.
-fn command_of<V: View>(
-    work: &Work<'_, V>,
+fn command_of(
+    work: &Work<'_>,
     event: &Event,
     homes: &BTreeMap<HouseholdId, HouseholdId>,
 ) -> Result<Option<Command>, Stop> {
@@ -470,8 +467,8 @@ fn command_of<V: View>(
 }
 
 /// Returns the command that enters these items of a correction or a dated change under a PIN.
-fn correction_of<V: View>(
-    work: &Work<'_, V>,
+fn correction_of(
+    work: &Work<'_>,
     party: &Party,
     pin: Pin,
     items: Vec<Item>,
@@ -494,8 +491,8 @@ fn correction_of<V: View>(
 }
 
 /// Returns the command that makes a person the head, with the relations that the event entered.
-fn appointment<V: View>(
-    work: &Work<'_, V>,
+fn appointment(
+    work: &Work<'_>,
     head: &Party,
     pin: Pin,
     date: crate::CalendarDate,

@@ -11,10 +11,10 @@ use crate::person::rules::earlier_record;
 
 use crate::{
     CommandName, EventKind, Finding, FindingCode, Link, LinkEnding, Mutation, Rejection,
-    VersionNumber, View,
+    VersionNumber,
 };
 
-pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
     use FindingCode::*;
     let party = &mut event.parties[0];
     let person = party.next.person;
@@ -79,7 +79,7 @@ pub(super) fn revert<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Ch
 }
 
 /// Restores a link that the voiding of either record has ended, once both are open.
-fn relink<V: View>(work: &Work<'_, V>, event: &mut Event, at: usize) -> Result<(), Stop> {
+fn relink(work: &Work<'_>, event: &mut Event, at: usize) -> Result<(), Stop> {
     let ended_by_void = |party: &Party, link: &Link| {
         let end = link
             .ended

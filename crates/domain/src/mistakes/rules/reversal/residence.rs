@@ -15,7 +15,7 @@ use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, EventKind, HouseholdId, HouseholdVersion, Member, PersonField as Field,
-    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule, View,
+    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule,
 };
 
 fn refused(rule: Rule) -> Stop {
@@ -38,11 +38,7 @@ fn later_move(party: &Party) -> Option<&PersonVersion> {
 
 /// Returns everybody who moved to their earlier residence. Later entries about the households
 /// refuse this only if `is_strict`; otherwise they stand.
-pub(super) fn revert<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    is_strict: bool,
-) -> Result<Change, Stop> {
+pub(super) fn revert(work: &Work<'_>, mut event: Event, is_strict: bool) -> Result<Change, Stop> {
     for party in event.own().filter(|_| is_strict) {
         blocked_by(later_move(party))?;
         blocked_by(party.later(|old, new| {
@@ -95,7 +91,7 @@ pub(super) fn revert<V: View>(
 }
 
 /// Restores the forms that the event rewrote, and the seats that it gave them or took from them.
-pub(super) fn restore_forms<V: View>(work: &Work<'_, V>, event: &mut Event) -> Result<(), Stop> {
+pub(super) fn restore_forms(work: &Work<'_>, event: &mut Event) -> Result<(), Stop> {
     for party in event.parties.iter_mut().filter(|it| !it.next.is_closed()) {
         party.restore_unchanged(Item::Field(Field::Household));
         let [before, made, now] = [&party.before, &party.made, &party.next];
@@ -115,7 +111,7 @@ pub(super) fn restore_forms<V: View>(work: &Work<'_, V>, event: &mut Event) -> R
 
 /// Whether a person heads a household, other than an unchanged one that the event gave them in
 /// place of their seat.
-fn stays_head<V: View>(work: &Work<'_, V>, party: &Party) -> Result<bool, Stop> {
+fn stays_head(work: &Work<'_>, party: &Party) -> Result<bool, Stop> {
     let Some(id) = party.next.household() else {
         return Ok(false);
     };
@@ -127,8 +123,8 @@ fn stays_head<V: View>(work: &Work<'_, V>, party: &Party) -> Result<bool, Stop> 
 }
 
 /// Gives a person the residence and the place in a household that they had before the event.
-pub(super) fn reseat<V: View>(
-    work: &Work<'_, V>,
+pub(super) fn reseat(
+    work: &Work<'_>,
     party: &mut Party,
     households: &mut Households,
 ) -> Result<(), Stop> {
@@ -206,11 +202,7 @@ pub(super) fn reseat<V: View>(
 }
 
 /// Refuses if the household has got another head, or a member who is still there, since the event.
-fn check_household<V: View>(
-    work: &Work<'_, V>,
-    id: HouseholdId,
-    past: &HouseholdPast,
-) -> Result<(), Stop> {
+fn check_household(work: &Work<'_>, id: HouseholdId, past: &HouseholdPast) -> Result<(), Stop> {
     blocked_by(past.appointment())?;
     for member in &work.household(id)?.members {
         let lists = |it: &HouseholdVersion| {
@@ -225,7 +217,7 @@ fn check_household<V: View>(
     Ok(())
 }
 
-pub(super) fn revert_head<V: View>(work: &Work<'_, V>, mut event: Event) -> Result<Change, Stop> {
+pub(super) fn revert_head(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
     let made = &event.subject().made;
     let id = made.household().ok_or(RevertRule::NoEvent)?;
     let past = HouseholdPast::read(work, id, made)?;
@@ -271,11 +263,7 @@ pub(super) fn revert_head<V: View>(work: &Work<'_, V>, mut event: Event) -> Resu
     Ok(event.into_change(EventKind::HeadChanged, None))
 }
 
-pub(super) fn redate<V: View>(
-    work: &Work<'_, V>,
-    mut event: Event,
-    day: CalendarDate,
-) -> Result<Change, Stop> {
+pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Result<Change, Stop> {
     if event.effect == EventEffect::Head {
         check_term(work, event.subject(), day)?;
         return Ok(event.into_change(EventKind::HeadChanged, Some(day.into())));
@@ -326,7 +314,7 @@ pub(super) fn redate<V: View>(
 }
 
 /// Checks that an appointment keeps its place among those of the household.
-fn check_term<V: View>(work: &Work<'_, V>, head: &Party, day: CalendarDate) -> Result<(), Stop> {
+fn check_term(work: &Work<'_>, head: &Party, day: CalendarDate) -> Result<(), Stop> {
     let id = head.made.household().ok_or(RevertRule::NoEvent)?;
     let past = HouseholdPast::read(work, id, &head.made)?;
     blocked_by(past.appointment())?;

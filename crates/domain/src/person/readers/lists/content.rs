@@ -13,7 +13,7 @@ use crate::units::Area;
 use crate::values::address::streets_agree;
 use crate::{
     AreaCode, CommandHead, DocumentKind, FormKey, Household, Locality, PersonData, PersonField,
-    PersonId, PersonName, PersonVersion, Place, RegisterPerson, RelatedPerson, Sex, Text, View,
+    PersonId, PersonName, PersonVersion, Place, RegisterPerson, RelatedPerson, Sex, Text,
     ViewFault,
 };
 
@@ -97,7 +97,7 @@ fn has_other_parents(stored: &PersonData, row: &PersonData) -> bool {
         .any(is_other_relative)
 }
 
-impl<V: View, C: RowContext> Classifier<'_, V, C> {
+impl<C: RowContext> Classifier<'_, C> {
     pub(super) fn by_content(&self, row: &Row<'_>) -> Result<RowVerdict, ViewFault> {
         let data = &*row.form.data;
         let has_pin = row.form.number.issued().is_some();

@@ -34,7 +34,7 @@ pub(crate) fn came_of_age(person: &PersonVersion, day: CalendarDate) -> Option<C
 
 /// Ends the guardianships whose ward has come of age by `day`, on either side.
 pub(crate) fn lapse(
-    view: &impl View,
+    view: &dyn View,
     record: &mut PersonVersion,
     day: CalendarDate,
 ) -> Result<(), ViewFault> {
@@ -93,7 +93,7 @@ pub(crate) fn lapse(
 
 /// Whether the paper that introduced a representative is about a time before `day`.
 fn was_named_before(
-    view: &impl View,
+    view: &dyn View,
     record: &PersonVersion,
     named: &RelatedPerson,
     day: CalendarDate,
@@ -119,7 +119,7 @@ fn was_named_before(
 
 /// The correction with the stored representative, if it only repeats what a reader is shown.
 pub(crate) fn as_stored(
-    view: &impl View,
+    view: &dyn View,
     stored: &PersonVersion,
     command: &CorrectPerson,
     day: CalendarDate,

@@ -19,7 +19,7 @@ pub(super) fn latest(person: &PersonVersion) -> Option<&Link> {
 }
 
 /// The end that left the person unmarried, unless they have named another spouse since.
-pub(super) fn end(view: &impl View, person: &PersonVersion) -> Result<Option<LinkEnd>, ViewFault> {
+pub(super) fn end(view: &dyn View, person: &PersonVersion) -> Result<Option<LinkEnd>, ViewFault> {
     let is_over =
         |it: &PersonVersion| it.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
     let Some(end) = latest(person)
@@ -47,7 +47,7 @@ pub(super) fn end(view: &impl View, person: &PersonVersion) -> Result<Option<Lin
 }
 
 /// Whether a link, a spouse's record or a possible duplicate contradicts the marital status.
-pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bool, ViewFault> {
+pub(super) fn is_disputed(view: &dyn View, person: &PersonVersion) -> Result<bool, ViewFault> {
     let is_married = |it: &PersonVersion| it.data.marital_status == Some(MaritalStatus::Married);
     let spouses = || {
         person
@@ -113,7 +113,7 @@ pub(super) fn is_disputed(view: &impl View, person: &PersonVersion) -> Result<bo
 
 /// Whether a household list calls the person and another one a couple, but gave a task instead of
 /// a link. That is no doubt while both are alive and say that they are married.
-fn is_queried_spouse(view: &impl View, person: &PersonVersion) -> Result<bool, ViewFault> {
+fn is_queried_spouse(view: &dyn View, person: &PersonVersion) -> Result<bool, ViewFault> {
     let Some(household) = person
         .household()
         .map_or(Ok(None), |it| view.household(it))?

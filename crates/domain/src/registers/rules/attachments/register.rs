@@ -14,33 +14,33 @@ const SCANS: DirectoryKey = DirectoryKey::Attachment(AttachmentId([0; 16]));
 
 pub(crate) struct Scans;
 
-impl<V: View> Register<V> for Scans {
+impl Register for Scans {
     fn name(&self) -> &'static str {
         "scans"
     }
 
     /// The scans of a void record count as withdrawn.
-    fn void_obstacle(&self, _: &V, _: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, _: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(None)
     }
 
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         let scans = work.view.attachments(person.person)?;
         Ok(scans.iter().any(|it| it.withdrawn.is_none()))
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         let scans = view.attachments(kept.person)?;
         Ok(scans
             .iter()
             .any(|it| it.withdrawn.is_none() && it.attached.time >= since))
     }
 
-    fn follow(&self, _: &Work<'_, V>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
+    fn follow(&self, _: &Work<'_>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
         Ok(())
     }
 
-    fn open_work(&self, _: &V, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, _: &dyn View, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
         Ok(Vec::new())
     }
 
@@ -49,10 +49,12 @@ impl<V: View> Register<V> for Scans {
     }
 
     /// Withdraws again the scans that were withdrawn after the restore point.
-    fn carry(&self, own: &V, later: &V, _: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        _: Timestamp,
+    ) -> Read<Option<Restriction>> {
         let mut found = Vec::new();
         later.visit_table(&SCANS, |value| {
             if let DirectoryValue::Attachment(scan) = value
@@ -68,7 +70,7 @@ impl<V: View> Register<V> for Scans {
         if found.is_empty() {
             return Ok(None);
         }
-        Ok(Some(by_restore::<V>(|view| commands(view, found))))
+        Ok(Some(by_restore(|view| commands(view, found))))
     }
 
     fn tables(&self) -> Vec<DirectoryKey> {
@@ -76,10 +78,7 @@ impl<V: View> Register<V> for Scans {
     }
 
     /// Each record lists exactly the scans that name it.
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let (mut named, mut listed, mut are_listed) = (0, 0, true);
         view.visit_table(&SCANS, |value| {
             let DirectoryValue::Attachment(scan) = value else {
@@ -106,7 +105,7 @@ impl<V: View> Register<V> for Scans {
 
 /// The commands that withdraw scans for the officers' reasons, each with its line of the report.
 fn commands(
-    view: &impl Tables,
+    view: &dyn Tables,
     withdrawals: Vec<(AttachmentId, Option<Reason>)>,
 ) -> Read<Vec<(String, Command)>> {
     let mut commands = Vec::new();

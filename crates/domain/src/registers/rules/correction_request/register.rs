@@ -11,29 +11,29 @@ use crate::{Mutation, PersonId, PersonVersion, Timestamp, View, VoidRule};
 
 pub(crate) struct Corrections;
 
-impl<V: View> Register<V> for Corrections {
+impl Register for Corrections {
     fn name(&self) -> &'static str {
         "correction requests"
     }
 
-    fn void_obstacle(&self, view: &V, person: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, view: &dyn View, person: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(is_open(view, person.person)?.then_some(VoidRule::CorrectionOpen))
     }
 
     /// An open request is refused under its own rule.
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         let latest = work.view.correction(person.person, None)?;
         Ok(work.has(Feature::UndoAsksAllRegisters)
             && latest.is_some_and(|it| it.resolution.is_some()))
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         let latest = view.correction(kept.person, None)?;
         Ok(latest.is_some_and(|it| it.requested >= since))
     }
 
     /// Moves open requests to the office that is now responsible.
-    fn follow(&self, work: &Work<'_, V>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
+    fn follow(&self, work: &Work<'_>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
         for (_, person) in changed.iter().filter(|it| !it.1.is_closed()) {
             for record in person.all_records() {
                 if is_open(work.view, record)? {
@@ -45,7 +45,7 @@ impl<V: View> Register<V> for Corrections {
     }
 
     /// The requests of merged records are answered one at a time.
-    fn open_work(&self, view: &V, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
         for record in person.all_records() {
             if is_open(view, record)? {
                 let item = WorkItem::new(WorkQueue::Corrections, None, record.0);
@@ -62,10 +62,7 @@ impl<V: View> Register<V> for Corrections {
         }
     }
 
-    fn carry(&self, _: &V, _: &V, _: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(&self, _: &dyn Tables, _: &dyn Tables, _: Timestamp) -> Read<Option<Restriction>> {
         Ok(None)
     }
 
@@ -76,10 +73,7 @@ impl<V: View> Register<V> for Corrections {
         ]
     }
 
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         view.visit_requesters(|record| {
             if let Some(latest) = view.correction(record, None)? {
                 for number in 1..latest.number {
@@ -95,7 +89,7 @@ impl<V: View> Register<V> for Corrections {
     }
 }
 
-fn is_open(view: &impl View, record: PersonId) -> Read<bool> {
+fn is_open(view: &dyn View, record: PersonId) -> Read<bool> {
     Ok(view
         .directory_value(&DirectoryKey::OpenCorrection(record))?
         .is_some())

@@ -15,29 +15,29 @@ use crate::{
 
 pub(crate) struct OfficerLinks;
 
-impl<V: View> Register<V> for OfficerLinks {
+impl Register for OfficerLinks {
     fn name(&self) -> &'static str {
         "officer links"
     }
 
-    fn void_obstacle(&self, _: &V, person: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, person: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(person.officer.as_ref().map(|_| VoidRule::Officer))
     }
 
-    fn is_in_use(&self, _: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, _: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(person.officer.is_some())
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         Ok(kept.officer.is_some() && is_named_since(view, kept.person, since)?)
     }
 
     /// The link is a field of the record, and is indexed with each version.
-    fn follow(&self, _: &Work<'_, V>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
+    fn follow(&self, _: &Work<'_>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
         Ok(())
     }
 
-    fn open_work(&self, _: &V, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, _: &dyn View, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
         Ok(Vec::new())
     }
 
@@ -47,10 +47,12 @@ impl<V: View> Register<V> for OfficerLinks {
 
     /// Names again the officers who were named after the restore point, to keep them from deciding
     /// on themselves and their relatives.
-    fn carry(&self, own: &V, later: &V, since: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        since: Timestamp,
+    ) -> Read<Option<Restriction>> {
         let mut links = BTreeMap::new();
         for record in later.officer_records()? {
             if let Some(officer) = later.version(record)?
@@ -65,7 +67,7 @@ impl<V: View> Register<V> for OfficerLinks {
         if links.is_empty() {
             return Ok(None);
         }
-        Ok(Some(by_restore::<V>(|view| commands(view, links))))
+        Ok(Some(by_restore(|view| commands(view, links))))
     }
 
     /// The store verifies the index with the other indexes of versions.
@@ -73,15 +75,12 @@ impl<V: View> Register<V> for OfficerLinks {
         Vec::new()
     }
 
-    fn verify(&self, _: &V, _: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, _: &dyn Tables, _: &mut Expect<'_>) -> Read<bool> {
         Ok(true)
     }
 }
 
-fn is_named_since(view: &impl View, record: PersonId, since: Timestamp) -> Read<bool> {
+fn is_named_since(view: &dyn View, record: PersonId, since: Timestamp) -> Read<bool> {
     let versions = history(view, record)?;
     Ok(versions
         .windows(2)
@@ -89,9 +88,9 @@ fn is_named_since(view: &impl View, record: PersonId, since: Timestamp) -> Read<
 }
 
 /// Returns the officer's record in `own`. The restore may undo a merge or a new PIN.
-fn restored_record<V: View>(
-    own: &V,
-    later: &V,
+fn restored_record(
+    own: &dyn View,
+    later: &dyn View,
     officer: &PersonVersion,
 ) -> Read<Option<PersonVersion>> {
     for record in officer.all_records() {
@@ -104,10 +103,7 @@ fn restored_record<V: View>(
     Ok(None)
 }
 
-fn commands(
-    view: &impl View,
-    links: BTreeMap<PersonId, Principal>,
-) -> Read<Vec<(String, Command)>> {
+fn commands(view: &dyn View, links: BTreeMap<PersonId, Principal>) -> Read<Vec<(String, Command)>> {
     // A principal names one record, so a link that was later corrected has to end first.
     let (mut ended, mut named) = (Vec::new(), Vec::new());
     for (record, principal) in links {

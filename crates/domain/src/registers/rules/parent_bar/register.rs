@@ -16,30 +16,30 @@ const TABLE: DirectoryKey = DirectoryKey::ParentBars(PersonId(0));
 
 pub(crate) struct ParentBars;
 
-impl<V: View> Register<V> for ParentBars {
+impl Register for ParentBars {
     fn name(&self) -> &'static str {
         "parent bars"
     }
 
     /// A void record has no documents, and its bars apply again if it is reinstated.
-    fn void_obstacle(&self, _: &V, _: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, _: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(None)
     }
 
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(!parent_bars(work.view, person)?.is_empty())
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         let is_recent = |it: &ParentBar| it.lifted.as_ref().unwrap_or(&it.entered).time >= since;
         Ok(parent_bars(view, kept)?.iter().any(is_recent))
     }
 
-    fn follow(&self, _: &Work<'_, V>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
+    fn follow(&self, _: &Work<'_>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
         Ok(())
     }
 
-    fn open_work(&self, _: &V, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, _: &dyn View, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
         Ok(Vec::new())
     }
 
@@ -48,10 +48,12 @@ impl<V: View> Register<V> for ParentBars {
     }
 
     /// Enters again the bars that were entered after the restore point and not lifted.
-    fn carry(&self, own: &V, later: &V, since: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        since: Timestamp,
+    ) -> Read<Option<Restriction>> {
         let mut found = Vec::new();
         later.visit_table(&TABLE, |value| {
             if let DirectoryValue::ParentBars(bars) = value {
@@ -63,7 +65,7 @@ impl<V: View> Register<V> for ParentBars {
         if commands(own, &found)?.is_empty() {
             return Ok(None);
         }
-        Ok(Some(by_restore::<V>(move |view| commands(view, &found))))
+        Ok(Some(by_restore(move |view| commands(view, &found))))
     }
 
     fn tables(&self) -> Vec<DirectoryKey> {
@@ -71,10 +73,7 @@ impl<V: View> Register<V> for ParentBars {
     }
 
     /// Each list is stored under its child, and names records that exist.
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let mut agree = true;
         view.visit_table(&TABLE, |value| {
             let DirectoryValue::ParentBars(bars) = &value else {
@@ -96,7 +95,7 @@ impl<V: View> Register<V> for ParentBars {
 }
 
 /// The commands that enter those of `bars` that `view` lacks, each with its line of the report.
-fn commands(view: &impl View, bars: &[ParentBar]) -> Read<Vec<(String, Command)>> {
+fn commands(view: &dyn View, bars: &[ParentBar]) -> Read<Vec<(String, Command)>> {
     let mut commands = BTreeMap::new();
     for bar in bars {
         let open = |id| kept_record(view, id).map(|it| it.filter(|it| !it.is_closed()));

@@ -7,19 +7,13 @@ use crate::law::{Held, Rule};
 use crate::residence::moves::{Destination, Move, MoveRule, MoverState};
 use crate::residence::rules::{permanent, stay};
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
-use crate::{
-    CalendarDate, EventKind, Member, PersonVersion, RegisterStay, Rejection, View, ViewFault,
-};
+use crate::{CalendarDate, EventKind, Member, PersonVersion, RegisterStay, Rejection, ViewFault};
 
 /// Returns the registration of everybody, or an empty change while somebody waits.
 ///
 /// A refusal tells nothing about a waiting person beyond the identity fields. The rules that need
 /// the rest of the record are checked when the person's ward confirms.
-pub(super) fn decide<V: View>(
-    work: &Work<'_, V>,
-    request: &Move,
-    persons: &[PersonVersion],
-) -> Decided {
+pub(super) fn decide(work: &Work<'_>, request: &Move, persons: &[PersonVersion]) -> Decided {
     let command = &request.request;
     let joined = request
         .joins
@@ -84,8 +78,8 @@ pub(super) fn decide<V: View>(
 }
 
 /// The rules that the household would break.
-fn broken<V: View>(
-    work: &Work<'_, V>,
+fn broken(
+    work: &Work<'_>,
     request: &Move,
     persons: &[PersonVersion],
     residents: &[&Member],
@@ -121,11 +115,7 @@ fn broken<V: View>(
     Ok(held.broken)
 }
 
-fn settle<V: View>(
-    work: &Work<'_, V>,
-    request: &Move,
-    persons: &[PersonVersion],
-) -> Result<Change, ViewFault> {
+fn settle(work: &Work<'_>, request: &Move, persons: &[PersonVersion]) -> Result<Change, ViewFault> {
     let (mut change, place, command) = (Change::default(), &request.place, &request.request);
     let household = match request.joins {
         Some((household, _)) => household,
@@ -143,8 +133,8 @@ fn settle<V: View>(
     Ok(change)
 }
 
-fn visit<V: View>(
-    work: &Work<'_, V>,
+fn visit(
+    work: &Work<'_>,
     request: &Move,
     persons: &[PersonVersion],
     until: CalendarDate,

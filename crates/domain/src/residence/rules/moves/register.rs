@@ -18,17 +18,17 @@ const ANSWER_DAYS: u16 = 7;
 
 pub(crate) struct Moves;
 
-impl<V: View> Register<V> for Moves {
+impl Register for Moves {
     fn name(&self) -> &'static str {
         "move requests"
     }
 
     /// Voiding makes an open request lapse.
-    fn void_obstacle(&self, _: &V, _: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, _: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(None)
     }
 
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(
             work.has(Feature::UndoAsksAllRegisters)
                 && work.view.open_move(person.person)?.is_some(),
@@ -36,12 +36,12 @@ impl<V: View> Register<V> for Moves {
     }
 
     /// Parting makes an open request lapse.
-    fn used_since(&self, _: &V, _: &PersonVersion, _: Timestamp) -> Read<bool> {
+    fn used_since(&self, _: &dyn View, _: &PersonVersion, _: Timestamp) -> Read<bool> {
         Ok(false)
     }
 
     /// Closes the open requests that the new versions overtake.
-    fn follow(&self, work: &Work<'_, V>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
+    fn follow(&self, work: &Work<'_>, changed: &Changed<'_>, effects: &mut Effects) -> Read<()> {
         // A registration moves nobody, and an answer only the persons of its request.
         if !work.has(Feature::MoveRequests)
             || work.envelope.command.registration().is_some()
@@ -78,7 +78,7 @@ impl<V: View> Register<V> for Moves {
     }
 
     /// Each old ward that has not answered gives one task, under the first of its residents.
-    fn open_work(&self, view: &V, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
         let Some(request) = view.open_move(person.person)? else {
             return Ok(Vec::new());
         };
@@ -108,10 +108,7 @@ impl<V: View> Register<V> for Moves {
         }
     }
 
-    fn carry(&self, _: &V, _: &V, _: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(&self, _: &dyn Tables, _: &dyn Tables, _: Timestamp) -> Read<Option<Restriction>> {
         Ok(None)
     }
 
@@ -123,10 +120,7 @@ impl<V: View> Register<V> for Moves {
         ]
     }
 
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let mut are_present = true;
         view.visit_move_numbers(|number| {
             if let Some(request) = view.move_request(number)? {
@@ -143,8 +137,8 @@ impl<V: View> Register<V> for Moves {
     }
 }
 
-fn overtaken<V: View>(
-    work: &Work<'_, V>,
+fn overtaken(
+    work: &Work<'_>,
     request: &Move,
     before: &PersonVersion,
     after: &PersonVersion,

@@ -10,17 +10,17 @@ use crate::{Mutation, PersonId, PersonVersion, Timestamp, View, VoidRule};
 
 pub(crate) struct ShortStays;
 
-impl<V: View> Register<V> for ShortStays {
+impl Register for ShortStays {
     fn name(&self) -> &'static str {
         "short stays"
     }
 
     /// The stays of a void record are in no list.
-    fn void_obstacle(&self, _: &V, _: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, _: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(None)
     }
 
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(work.has(Feature::UndoAsksAllRegisters)
             && work
                 .view
@@ -29,18 +29,18 @@ impl<V: View> Register<V> for ShortStays {
                 .any(|it| !it.withdrawn))
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         let stays = view.stays_of(kept.person)?;
         Ok(stays
             .iter()
             .any(|it| !it.withdrawn && it.provenance.time >= since))
     }
 
-    fn follow(&self, _: &Work<'_, V>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
+    fn follow(&self, _: &Work<'_>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
         Ok(())
     }
 
-    fn open_work(&self, _: &V, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, _: &dyn View, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
         Ok(Vec::new())
     }
 
@@ -48,10 +48,7 @@ impl<V: View> Register<V> for ShortStays {
         Vec::new()
     }
 
-    fn carry(&self, _: &V, _: &V, _: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(&self, _: &dyn Tables, _: &dyn Tables, _: Timestamp) -> Read<Option<Restriction>> {
         Ok(None)
     }
 
@@ -60,10 +57,7 @@ impl<V: View> Register<V> for ShortStays {
         Vec::new()
     }
 
-    fn verify(&self, _: &V, _: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, _: &dyn Tables, _: &mut Expect<'_>) -> Read<bool> {
         Ok(true)
     }
 }

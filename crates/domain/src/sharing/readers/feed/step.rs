@@ -70,7 +70,7 @@ impl Step {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn read(view: &impl View, event: Event) -> Read<Self> {
+    pub fn read(view: &dyn View, event: Event) -> Read<Self> {
         let missing =
             || ViewFault::Unreadable(format!("event {} has no version", event.sequence.get()));
         let after = view.version_at(event.person, event.version)?;
@@ -115,7 +115,7 @@ impl Step {
     }
 
     /// The kinds of the earlier events that the step annuls (true) or redates.
-    pub(super) fn revised(&self, view: &impl EventLog) -> Read<Vec<(EventKind, bool)>> {
+    pub(super) fn revised(&self, view: &dyn EventLog) -> Read<Vec<(EventKind, bool)>> {
         let (Some(before), after) = (&self.before, &self.after) else {
             return Ok(Vec::new());
         };
@@ -167,7 +167,7 @@ impl Step {
 
     /// If the step opens a merged record again, the kinds of the events since the merge that stay
     /// with the other one. A subscriber has taken them for this person's too.
-    fn left_behind(&self, view: &impl View) -> Read<Vec<EventKind>> {
+    fn left_behind(&self, view: &dyn View) -> Read<Vec<EventKind>> {
         let kept = self.before.as_ref().and_then(PersonVersion::merged_into);
         let kept = kept.filter(|_| self.after.merged_into().is_none());
         let Some(kept) = kept.map_or(Ok(None), |it| made_with(view, it, &self.after))? else {
@@ -188,7 +188,7 @@ impl Step {
     }
 
     /// Whether the step changes the answer to a query for these fields.
-    pub(super) fn changes(&self, view: &impl View, fields: &BTreeSet<SharedField>) -> Read<bool> {
+    pub(super) fn changes(&self, view: &dyn View, fields: &BTreeSet<SharedField>) -> Read<bool> {
         let (Some(before), after) = (&self.before, &self.after) else {
             return Ok(true);
         };
@@ -229,7 +229,7 @@ impl Step {
 
     /// Whether the step's command renumbered, closed or opened the record to which a PIN leads.
     /// Readers resolve a PIN as it is now, so the two versions can read the same.
-    fn renumbers(&self, view: &impl View, pin: &crate::Pin) -> Read<bool> {
+    fn renumbers(&self, view: &dyn View, pin: &crate::Pin) -> Read<bool> {
         use CommandName::{MergeRecords, PartRecords, ReestablishPin, RevertEvent, VoidRecord};
         let command = self.after.provenance.command;
         if !matches!(
@@ -254,7 +254,7 @@ impl Step {
     /// When the change took effect, unless that is a date of birth or death which is not released.
     pub(super) fn effective(
         &self,
-        view: &impl View,
+        view: &dyn View,
         fields: &BTreeSet<SharedField>,
     ) -> Read<Option<DeathDate>> {
         let death = |it: &PersonVersion| it.death.as_ref().map(|it| it.date);
@@ -289,7 +289,7 @@ impl Step {
     /// Whether a change of links is dated by a birth or death in the family that is not released.
     fn borrows_date(
         &self,
-        view: &impl View,
+        view: &dyn View,
         fields: &BTreeSet<SharedField>,
         date: DeathDate,
     ) -> Read<bool> {
@@ -325,7 +325,7 @@ fn kinds_of(link: &Link) -> Option<(EventKind, EventKind)> {
 }
 
 /// Returns a record's versions, oldest first.
-pub(super) fn history(view: &impl View, person: PersonId) -> Read<Vec<PersonVersion>> {
+pub(super) fn history(view: &dyn View, person: PersonId) -> Read<Vec<PersonVersion>> {
     let mut versions = crate::engine::rules::history(view, person)?;
     versions.reverse();
     Ok(versions)
@@ -333,7 +333,7 @@ pub(super) fn history(view: &impl View, person: PersonId) -> Read<Vec<PersonVers
 
 /// Returns the version of a record that the command of another version made.
 pub(super) fn made_with(
-    view: &impl View,
+    view: &dyn View,
     person: PersonId,
     other: &PersonVersion,
 ) -> Read<Option<PersonVersion>> {

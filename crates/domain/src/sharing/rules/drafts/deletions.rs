@@ -23,7 +23,7 @@ pub(super) struct Deletion {
 pub(super) type Deletions = BTreeMap<PersonId, Deletion>;
 
 /// The records of `own` whose PINs lead to a person whom `later` has deleted since then.
-pub(super) fn find(own: &impl Tables, later: &impl Tables, since: Timestamp) -> Read<Deletions> {
+pub(super) fn find(own: &dyn Tables, later: &dyn Tables, since: Timestamp) -> Read<Deletions> {
     let mut found = Deletions::new();
     visit_drafts(later, |it| {
         if it.draft.kind != DraftKind::Person {
@@ -65,7 +65,7 @@ pub(super) fn find(own: &impl Tables, later: &impl Tables, since: Timestamp) -> 
 }
 
 /// The commands that repeat the deletions.
-pub(super) fn commands(view: &impl Tables, deletions: Deletions) -> Read<Vec<Carried>> {
+pub(super) fn commands(view: &dyn Tables, deletions: Deletions) -> Read<Vec<Carried>> {
     let (counters, mut commands) = (view.counters()?, Vec::new());
     for (person, later) in deletions {
         // An earlier history may have deleted it.
@@ -108,6 +108,6 @@ pub(super) fn commands(view: &impl Tables, deletions: Deletions) -> Read<Vec<Car
     Ok(commands)
 }
 
-fn is_deleted(view: &impl Tables, record: &PersonVersion) -> Read<bool> {
+fn is_deleted(view: &dyn Tables, record: &PersonVersion) -> Read<bool> {
     Ok(view.is_hidden(record.person)? || !open_deletions(view, record)?.is_empty())
 }

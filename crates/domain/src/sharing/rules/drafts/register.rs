@@ -12,17 +12,17 @@ use crate::{Mutation, PersonId, PersonVersion, Pin, Timestamp, VersionNumber, Vi
 
 pub(crate) struct Drafts;
 
-impl<V: View> Register<V> for Drafts {
+impl Register for Drafts {
     fn name(&self) -> &'static str {
         "drafts"
     }
 
-    fn void_obstacle(&self, _: &V, _: &PersonVersion) -> Read<Option<VoidRule>> {
+    fn void_obstacle(&self, _: &dyn View, _: &PersonVersion) -> Read<Option<VoidRule>> {
         Ok(None)
     }
 
     /// Another system knows the person under an alias, and has not deleted it.
-    fn is_in_use(&self, work: &Work<'_, V>, person: &PersonVersion) -> Read<bool> {
+    fn is_in_use(&self, work: &Work<'_>, person: &PersonVersion) -> Read<bool> {
         Ok(work.has(Feature::UndoAsksAllRegisters)
             && work
                 .view
@@ -30,7 +30,7 @@ impl<V: View> Register<V> for Drafts {
                 .is_some_and(|(_, hidden)| !hidden))
     }
 
-    fn used_since(&self, view: &V, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
+    fn used_since(&self, view: &dyn View, kept: &PersonVersion, since: Timestamp) -> Read<bool> {
         let Some((id, _)) = view.alias(kept.person)? else {
             return Ok(false);
         };
@@ -38,11 +38,11 @@ impl<V: View> Register<V> for Drafts {
         Ok(draft.is_some_and(|it| it.provenance.time >= since))
     }
 
-    fn follow(&self, _: &Work<'_, V>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
+    fn follow(&self, _: &Work<'_>, _: &Changed<'_>, _: &mut Effects) -> Read<()> {
         Ok(())
     }
 
-    fn open_work(&self, _: &V, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
+    fn open_work(&self, _: &dyn View, _: &PersonVersion) -> Read<Vec<WorkEntry>> {
         Ok(Vec::new())
     }
 
@@ -50,10 +50,12 @@ impl<V: View> Register<V> for Drafts {
         Vec::new()
     }
 
-    fn carry(&self, own: &V, later: &V, since: Timestamp) -> Read<Option<Restriction<V>>>
-    where
-        V: Tables + 'static,
-    {
+    fn carry(
+        &self,
+        own: &dyn Tables,
+        later: &dyn Tables,
+        since: Timestamp,
+    ) -> Read<Option<Restriction>> {
         let found = deletions::find(own, later, since)?;
         if found.is_empty() {
             return Ok(None);
@@ -66,10 +68,7 @@ impl<V: View> Register<V> for Drafts {
         drafts.chain([DirectoryKey::Alias(PersonId(0))]).collect()
     }
 
-    fn verify(&self, view: &V, expect: &mut Expect<'_>) -> Read<bool>
-    where
-        V: Tables,
-    {
+    fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let mut are_reserved = true;
         visit_drafts(view, |DraftVersion { draft, person, .. }| {
             let key = |version| DirectoryKey::Draft(draft.kind, draft.id.clone(), version);
@@ -99,7 +98,7 @@ fn table(version: Option<VersionNumber>) -> Option<DirectoryKey> {
 }
 
 pub(super) fn visit_drafts(
-    view: &impl Tables,
+    view: &dyn Tables,
     mut visit: impl FnMut(DraftVersion) -> Read<bool>,
 ) -> Read<()> {
     table(None).map_or(Ok(()), |table| {
