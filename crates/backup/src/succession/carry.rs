@@ -38,7 +38,7 @@ const FEED_TRIES: usize = 10;
 pub(super) struct Restrictions {
     /// Its final entries: purposes, then organisations, then officers.
     entries: Vec<(Entry, Terms)>,
-    registers: Vec<Restriction<ReadView>>,
+    registers: Vec<Restriction>,
     requires_matching: bool,
     /// Its retention period for images, if that is shorter.
     retention_days: Option<u32>,

@@ -115,7 +115,7 @@ fn expected_bytes(entries: &[StateEntry]) -> usize {
 struct Group<'a, S> {
     /// The state before the group.
     view: &'a StateView<S>,
-    overlay: OverlayView<'a, StateView<S>>,
+    overlay: OverlayView<'a>,
     changes: Changes,
     /// The data last encoded for each person. A parent gets a version for each child, with the same
     /// data. Bytes from the log are not kept here, so that grouping cannot affect what is stored.

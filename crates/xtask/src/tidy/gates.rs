@@ -17,11 +17,11 @@ pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
         if !path.contains("/src/") || TABLES.contains(&path) || !text.contains("RELEASE_") {
             continue;
         }
+        let is_rule = path.starts_with("crates/domain/src/")
+            && (path.contains("/rules") || path.contains("/legacy/"));
         for (index, line) in code_only(text).lines().enumerate() {
-            // Outside apply, checks of these two levels are older than the gates.
-            let is_exempt = |rest: &str| {
-                !path.starts_with("crates/domain/src/apply/") && rest.starts_with(['2', '3'])
-            };
+            // Outside the rules, checks of these two levels are older than the gates.
+            let is_exempt = |rest: &str| !is_rule && rest.starts_with(['2', '3']);
             if !line.split("RELEASE_0_").skip(1).all(is_exempt) {
                 let rule = "names a release's level: use a Feature from domain/src/engine/gates.rs";
                 faults.push(Fault::at(path, index + 1, rule));

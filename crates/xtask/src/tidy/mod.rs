@@ -5,6 +5,7 @@ mod clippy;
 mod documents;
 mod fault;
 mod gates;
+mod layers;
 mod length;
 mod manifests;
 mod names;
@@ -26,6 +27,7 @@ const CHECKS: &[Check] = &[
     manifests::check,
     names::check,
     gates::check,
+    layers::check,
     text::check,
     documents::check,
     unrun::check,

@@ -34,7 +34,7 @@ pub enum Step {
 
 /// Plans the rows of one caller on one state.
 pub struct Planner<'a> {
-    classifier: Classifier<'a, ReadView, Caller<'a>>,
+    classifier: Classifier<'a, Caller<'a>>,
     caller: Caller<'a>,
     /// The records that answers tell of, for the access log.
     pub(super) seen: Vec<PersonId>,

@@ -11,7 +11,7 @@ use crate::state::view::StateView;
 impl<S: Records> StateView<S> {
     pub(super) fn examine_family(
         &self,
-        cached: &OverlayView<'_, Self>,
+        cached: &OverlayView<'_>,
         person: &PersonVersion,
         found: &mut IntegrityReport,
     ) -> Result<(), ViewFault> {
