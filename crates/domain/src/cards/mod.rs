@@ -7,9 +7,7 @@ mod checks;
 mod command;
 mod enrolment;
 mod existing;
-mod identity;
 mod law;
-pub(crate) mod retention;
 pub(crate) mod rules;
 pub(crate) mod signer;
 mod state;
@@ -28,12 +26,12 @@ pub use enrolment::{
     Backlog, CaptureRef, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, SubjectId,
 };
 pub use existing::{ExistingCard, StatedExpiry};
-pub use identity::{BiometricStop, earlier_captures};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
-pub use retention::{
+pub use signer::{SignerId, card_queue_keys, has_revoked_signer, revoked_signers};
+pub use state::identity::{BiometricStop, earlier_captures};
+pub use state::retention::{
     EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
     kept_captures,
 };
-pub use signer::{SignerId, card_queue_keys, has_revoked_signer, revoked_signers};
 pub use state::{CardKey, CardValue, CardView, Queue};

@@ -1,5 +1,8 @@
 //! The replicated state of the card system: one typed key space behind [`View::card_entry`].
 
+pub(super) mod identity;
+pub(super) mod retention;
+
 use std::collections::BTreeSet;
 
 use super::{

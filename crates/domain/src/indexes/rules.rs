@@ -9,7 +9,7 @@ use crate::indexes::search::search_entries;
 use crate::indexes::{QualityCounts, Term};
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
-use crate::statistics::state::census::Census;
+use crate::statistics::Census;
 use crate::{FeatureLevel, ImportId, Locality, Mutation, PersonId, PersonVersion, View, ViewFault};
 
 /// Collects the index changes for several records that the view does not show yet.

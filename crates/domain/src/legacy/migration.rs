@@ -20,8 +20,8 @@ use crate::indexes::Term;
 use crate::indexes::rules::Indexer;
 use crate::mistakes::rules::merged_fields;
 use crate::residence::rules::households::Households;
+use crate::statistics::Census;
 use crate::statistics::rules::Deltas;
-use crate::statistics::state::census::Census;
 use crate::values::faults::FaultReason;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{

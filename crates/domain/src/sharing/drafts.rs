@@ -1,8 +1,8 @@
 //! Drafts: versioned documents that other systems keep beside the legal record (ADR 0067).
 
-pub(crate) mod deletion;
+mod state;
 
-pub use deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
+pub use state::deletion::{RESTORE_PRINCIPAL, is_deleted_for, open_deletions};
 
 use std::fmt;
 

@@ -4,12 +4,11 @@
 //! changes a stored value. A report resolves both when it is read.
 
 pub(crate) mod counts;
-mod report;
+mod readers;
 pub(crate) mod rules;
-pub(crate) mod state;
 
 pub use crate::legacy::level_2::counts::Home;
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Period, RowKey, Scope};
-pub use report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
-pub use state::census::Census;
-pub use state::movements::Movement;
+pub use readers::report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
+pub use rules::census::Census;
+pub use rules::movements::Movement;

@@ -1,12 +1,14 @@
 //! Maintains the counts of the [statistics](crate::statistics).
 
+pub(super) mod census;
+pub(super) mod movements;
+
 use std::collections::BTreeMap;
 
 use crate::cards::{Card, CardId, CardValue, CardView as _};
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::{Work, history};
-use crate::statistics::state::census::Census;
-use crate::statistics::{Cell, Fact, RowKey};
+use crate::statistics::{Cell, Census, Fact, RowKey};
 use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 
 /// Changes to counts that the view does not show yet.

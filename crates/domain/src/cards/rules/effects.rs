@@ -4,7 +4,7 @@
 //! in the same batch as the change.
 
 use super::writer::Writer;
-use crate::cards::retention::have_images_expired;
+use crate::cards::have_images_expired;
 use crate::cards::signer::has_revoked_signer;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
 use crate::engine::gates::Feature;

@@ -410,9 +410,7 @@ pub(crate) fn configure(work: &Work<'_>, settings: &CardSettings) -> Decided {
         writer.put(CardKey::ChipBytes, CardValue::Number(bytes.into()));
     }
     if let Some(days) = settings.image_retention_days {
-        let expired = crate::cards::retention::image_cutoff(work.view)?
-            .get()
-            .unsigned_abs();
+        let expired = crate::cards::image_cutoff(work.view)?.get().unsigned_abs();
         writer.put(CardKey::ImagesExpired, CardValue::Number(expired));
         writer.put(CardKey::ImageRetention, CardValue::Number(days.into()));
     }

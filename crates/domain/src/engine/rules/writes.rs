@@ -7,8 +7,8 @@ use crate::engine::gates::Feature;
 use crate::indexes::rules::Indexer;
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;
+use crate::statistics::Census;
 use crate::statistics::rules::Deltas;
-use crate::statistics::state::census::Census;
 use crate::{
     Counters, Event, EventKind, EventSequence, Features, Locality, Mutation, NameKey, PersonId,
     PersonVersion, Task, VersionNumber, ViewFault,

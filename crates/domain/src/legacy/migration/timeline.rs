@@ -12,8 +12,8 @@ use crate::engine::rules::work::history;
 use crate::indexes::rules::Indexer;
 use crate::person::rules::{dated_change, findings};
 use crate::person::timeline::{Item, Span, Value};
+use crate::statistics::Census;
 use crate::statistics::rules::Deltas;
-use crate::statistics::state::census::Census;
 use crate::{
     EventKind, FeatureLevel, Locality, Mutation, OverlayView, PersonId, PersonVersion, Position,
     View, ViewFault,

@@ -1,7 +1,7 @@
 //! The open request to void a record. Its finding names the version that made it.
 
 use crate::engine::gates::Feature;
-use crate::sharing::drafts::deletion::open_deletions;
+use crate::sharing::drafts::open_deletions;
 use crate::{Finding, FindingCode, PersonVersion, VersionNumber, View, ViewFault};
 
 /// The finding's field is this prefix and the number.

@@ -10,7 +10,7 @@ use crate::registers::parent_access::{
     ParentBar, ParentBarCommand, holding, parent_bars, stored_bars,
 };
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue};
-use crate::sharing::drafts::deletion::RESTORE_PRINCIPAL;
+use crate::sharing::drafts::RESTORE_PRINCIPAL;
 use crate::sharing::rules::directory::enabled;
 use crate::{Accepted, Mutation, PersonVersion, Rejection, RelationshipRole as Tie};
 

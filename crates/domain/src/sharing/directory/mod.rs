@@ -4,7 +4,6 @@ mod approval;
 mod correction;
 mod entry;
 mod feed;
-mod grantor;
 mod state;
 
 pub use approval::{Approval, ApprovalCommand};

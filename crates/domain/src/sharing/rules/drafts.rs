@@ -12,7 +12,7 @@ use crate::engine::rules::work::{Decided, Work};
 use crate::law::policy::Resource;
 use crate::person::rules::allotment::{allot_in, bucket_of};
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue, DirectoryView as _};
-use crate::sharing::drafts::deletion::is_deleted_for;
+use crate::sharing::drafts::is_deleted_for;
 use crate::sharing::drafts::{
     Draft, DraftKind, DraftVersion, DraftView as _, ReservePin, record_of_alias,
 };

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Cell, Counts, Period, RowKey, Scope};
 use crate::indexes::Measure;
+use crate::statistics::{Cell, Counts, Period, RowKey, Scope};
 use crate::units::Area;
 use crate::{AreaCode, Locality, ProvinceCode, Sex, UnitsOn, ViewFault};
 
@@ -30,7 +30,7 @@ pub struct Figures {
     pub incomplete: i64,
     pub with_findings: i64,
     pub open_duplicates: i64,
-    /// The movements of each month of the year, in the order of [`Movement::ALL`](super::Movement::ALL).
+    /// The movements of each month of the year, in the order of [`Movement::ALL`](crate::statistics::Movement::ALL).
     pub months: [[i64; 4]; 12],
 }
 

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{DraftKind, DraftVersion, DraftView as _};
 use crate::engine::gates::Feature;
+use crate::sharing::drafts::{DraftKind, DraftVersion, DraftView as _};
 use crate::{PersonId, PersonVersion, Principal, VersionNumber, View, ViewFault};
 
 /// The author of the commands that a restore repeats.

@@ -2,10 +2,10 @@
 //!
 //! Nothing here is stored, so a merge, a parting or a void takes effect without a write.
 
-use super::{
+use crate::cards::kept_captures;
+use crate::cards::{
     BiometricFinding, Capture, CaptureRef, Card, CardId, CardView, FindingKind, ReviewDecision,
 };
-use crate::cards::retention::kept_captures;
 use crate::engine::gates::Feature;
 use crate::registers::parent_access::kept_record;
 use crate::{PersonVersion, ViewFault};

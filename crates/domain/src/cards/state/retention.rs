@@ -1,6 +1,6 @@
 //! Decides which applications have lost their images. Reads, collection and backups all ask here.
 
-use super::{Capture, Card, CardKey, CardState, CardView};
+use crate::cards::{Capture, Card, CardKey, CardState, CardView};
 use crate::{Timestamp, VersionNumber, ViewFault};
 
 const DAY_MS: i64 = 86_400_000;

@@ -5,8 +5,8 @@
 //! account, it cannot use what its sponsor has granted. An approval does not cover what the
 //! former sponsor widens later.
 
-use super::{Details, DirectoryView, EntryVersion, Purpose};
-use crate::{Principal, Role, VersionNumber, ViewFault};
+use crate::sharing::directory::{Details, DirectoryView as _, EntryVersion, Officer, Purpose};
+use crate::{Principal, Role, VersionNumber, View, ViewFault};
 
 impl EntryVersion {
     /// Returns the grantor of this version, which replaces `before`.
@@ -19,7 +19,7 @@ impl EntryVersion {
     }
 
     fn widens(&self, before: Option<&Self>) -> bool {
-        let is_agency = |it: &super::Officer| it.role == Role::Agency;
+        let is_agency = |it: &Officer| it.role == Role::Agency;
         match (before, &self.entry.details) {
             (None, _) => true,
             (Some(before), details) => {

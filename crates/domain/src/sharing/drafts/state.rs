@@ -1,0 +1,3 @@
+//! Reads of drafts, and the aliases that depend on the counters.
+
+pub(super) mod deletion;
