@@ -44,7 +44,7 @@ pub use engine::command::{
     RegisterBirth, RegisterHousehold, RegisterPerson, RegisterStay,
 };
 pub use engine::event::{Event, EventKind};
-pub use engine::features::{FeatureLevel, Features, Migration, TimeGuard, VERSION_TEXT};
+pub use engine::features::{Features, Migration, TimeGuard, VERSION_TEXT};
 pub use engine::rules::{
     ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, persons_concerned,
     prefetch_keys,
@@ -91,6 +91,7 @@ pub use values::ids::{
     EventSequence, Fingerprint, HouseholdId, NodeId, PersonId, Position, StayId, Timestamp,
     VersionNumber,
 };
+pub use values::level::FeatureLevel;
 pub use values::name::{NameKey, PersonName};
 pub use values::places::{
     AreaCode, CountryCode, CountryNumber, DistrictCode, Place, ProvinceCode, WardCode,

@@ -28,10 +28,11 @@ pub use enrolment::{
 pub use existing::{ExistingCard, StatedExpiry};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
-pub use signer::{SignerId, card_queue_keys, has_revoked_signer, revoked_signers};
+pub use signer::SignerId;
 pub use state::identity::{BiometricStop, earlier_captures};
 pub use state::retention::{
     EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
     kept_captures,
 };
+pub use state::revocation::{card_queue_keys, has_revoked_signer, revoked_signers};
 pub use state::{CardKey, CardValue, CardView, Queue};

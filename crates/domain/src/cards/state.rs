@@ -1,7 +1,9 @@
 //! The replicated state of the card system: one typed key space behind [`View::card_entry`].
 
+mod holidays;
 pub(super) mod identity;
 pub(super) mod retention;
+pub(super) mod revocation;
 
 use std::collections::BTreeSet;
 
@@ -9,7 +11,7 @@ use super::{
     Backlog, CHIP_BYTES_DEFAULT, Calendar, Capture, Card, CardEvent, CardId, CardState,
     CardValidity, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
 };
-use crate::cards::signer::{SignerId, has_revoked_signer};
+use crate::cards::{SignerId, has_revoked_signer};
 use crate::engine::gates::Feature;
 use crate::{
     CalendarDate, CommandName, Office, PersonId, PersonVersion, ProvinceCode, VersionNumber, View,

@@ -15,7 +15,6 @@ use crate::civil::link::{LinkEnding, RelationshipKind};
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::metadata::CommandName;
 use crate::engine::command::provenance::{Actor, LegalBasis, Office, Reason, SourceDocument};
-use crate::engine::features::FeatureLevel;
 use crate::engine::gates::Feature;
 use crate::mistakes::duplicate::{Duplicate, DuplicateStep};
 use crate::mistakes::reversal::{RevertEvent, RevertStep, WithdrawReform};
@@ -37,6 +36,7 @@ use crate::units::Reform;
 use crate::values::codes::Sex;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{Fingerprint, PersonId, VersionNumber};
+use crate::values::level::FeatureLevel;
 use crate::values::name::PersonName;
 use crate::values::places::Place;
 

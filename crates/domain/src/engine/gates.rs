@@ -2,8 +2,9 @@
 //!
 //! A new rule gets a row at the open level. Rows of released levels never change.
 
-use super::features::{FeatureLevel, Features};
+use super::features::Features;
 use crate::values::ids::PersonId;
+use crate::values::level::FeatureLevel;
 
 /// When a rule starts during the upgrade to its level.
 enum Start {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use crate::engine::rules::work::history;
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
 use crate::indexes::{QualityCounts, Term};
+use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::statistics::Census;

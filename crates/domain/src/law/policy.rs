@@ -70,7 +70,7 @@ mod residence;
 use crate::engine::command::metadata::{CommandFamily, CommandName, Submitters};
 use crate::engine::command::provenance::{Actor, DocumentKind, Role};
 use crate::engine::command::{Command, Envelope};
-use crate::engine::features::{FeatureLevel, Features};
+use crate::engine::features::Features;
 use crate::law::Jurisdiction;
 use crate::person::pin::Pin;
 use crate::person::record::{Death, PersonData, TemporaryStay};
@@ -78,6 +78,7 @@ use crate::person::version::PersonVersion;
 use crate::units::{Units, UnitsOn};
 use crate::values::date::CalendarDate;
 use crate::values::ids::PersonId;
+use crate::values::level::FeatureLevel;
 use crate::values::places::{AreaCode, CountryCode, Place, ProvinceCode};
 
 pub(crate) use crate::law::state::settlement::settles;

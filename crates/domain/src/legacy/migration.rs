@@ -12,13 +12,16 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::civil::rules::families;
+use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::engine::rules::{ApplyContext, audit, outcome};
 use crate::indexes::Term;
 use crate::indexes::rules::Indexer;
+use crate::mistakes::parted::completion_reason;
 use crate::mistakes::rules::merged_fields;
+use crate::person::state::history;
 use crate::residence::rules::households::Households;
 use crate::statistics::Census;
 use crate::statistics::rules::Deltas;
@@ -32,8 +35,6 @@ use crate::{
     UnitsOn, View, ViewFault,
 };
 
-/// The principal of the versions that a migration makes.
-pub const PRINCIPAL: &str = "upgrade";
 const DERIVED: &str = Repair::FamilyDerived.reason();
 
 /// Migrates a range of records to `target` from the level before it.
@@ -157,7 +158,7 @@ pub fn migrate_families(
                 .flatten();
             let reason = closed.as_ref().map_or_else(
                 || Repair::FamilyLinked.reason().to_owned(),
-                |it| Repair::completion_reason(it.person),
+                |it| completion_reason(it.person),
             );
             let envelope = envelope(&record, time, features, &reason)?;
             let work = &work(&view, &envelope, position, features)?;
@@ -423,7 +424,7 @@ fn envelope(
     let number = format!("{}{}", repair::DOCUMENT, features.required());
     Ok(Envelope {
         actor: Actor {
-            principal: Principal::new(PRINCIPAL).map_err(unreadable)?,
+            principal: Principal::new(UPGRADE_PRINCIPAL).map_err(unreadable)?,
             role: Role::Centre,
             admitted_by: current.provenance.actor.admitted_by,
             authentication: None,

@@ -7,4 +7,5 @@ pub(crate) mod level_2;
 pub(crate) mod level_3;
 pub(crate) mod migration;
 
-pub use migration::{PRINCIPAL as UPGRADE_PRINCIPAL, Repair};
+pub use crate::engine::features::UPGRADE_PRINCIPAL;
+pub use migration::Repair;

@@ -1,11 +1,13 @@
 //! Taking back what was entered in error: reversals, voids, merges and partings.
 
 pub(crate) mod duplicate;
+pub(crate) mod parted;
 pub(crate) mod reversal;
 pub(crate) mod revision;
 pub(crate) mod rules;
 pub(crate) mod state;
 pub(crate) mod void;
 
-pub use revision::{Amendment, EventEffect, Revision, Standing, is_move_taken_back};
+pub use revision::{Amendment, EventEffect, Revision, Standing};
+pub use state::moves::is_move_taken_back;
 pub use state::void_request::{has_request_outside_undo, requesting_version};

@@ -1,9 +1,7 @@
 //! What a version says about mistakes in a history, and which of its events still count.
 
-use crate::residence::moves::{Move, MoveState};
 use crate::{
-    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonId, PersonVersion, Pin,
-    VersionNumber, View, ViewFault,
+    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonVersion, Pin, VersionNumber,
 };
 
 /// The facts that reversals need. They are empty below feature level 4.
@@ -75,29 +73,6 @@ impl Standing {
     }
 }
 
-/// Whether a person's part in a completed move request was taken back or annulled.
-///
-/// # Errors
-/// The history cannot be read.
-pub fn is_move_taken_back(
-    view: &dyn View,
-    request: &Move,
-    person: PersonId,
-) -> Result<bool, ViewFault> {
-    let (MoveState::Completed, Some(closed)) = (request.state, &request.closed) else {
-        return Ok(false);
-    };
-    let versions = crate::engine::rules::history(view, person)?;
-    Ok(versions.iter().any(|it| {
-        it.provenance.time == closed.time
-            && matches!(
-                it.provenance.command,
-                CommandName::RequestMove | CommandName::ConfirmMove
-            )
-            && Standing::of(it, &versions) == Standing::Reverted
-    }))
-}
-
 /// What an event entered into a record. This decides how it is taken back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EventEffect {
@@ -128,7 +103,7 @@ impl EventEffect {
         };
         let changes_data = before.data != made.data || made.late_change.is_some();
         Some(match made.provenance.command {
-            _ if !made.is_entry() || crate::engine::rules::is_upgrade(made) => return None,
+            _ if !made.is_entry() || made.is_upgrade() => return None,
             RecordDeath if records_death => Self::Death,
             RegisterMarriage | RecogniseParent | RegisterAdoption | AppointGuardian
                 if made.link_made().is_some() =>

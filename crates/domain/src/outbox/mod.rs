@@ -1,16 +1,16 @@
 //! Commands that a cut-off node queued, and their permanent receipts (feature level 3).
 
 pub(crate) mod rules;
+mod state;
 mod tracking;
 
+pub use state::{receipt, receipt_or_direct};
 pub use tracking::Tracking;
 
-use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::values::codes::coded;
 use crate::{
-    Actor, AreaCode, Command, CommandName, Envelope, IdempotencyKey, Office, Outcome, PersonId,
-    PersonVersion, Principal, Rejection, Role, StoredOutcome, Timestamp, UnitsOn, Verdict, View,
-    ViewFault,
+    Actor, AreaCode, Command, CommandName, Envelope, IdempotencyKey, Office, PersonId, Principal,
+    Rejection, Role, StoredOutcome, Timestamp, UnitsOn, Verdict,
 };
 
 coded! {
@@ -153,59 +153,6 @@ impl Receipt {
     pub const fn is_accepted(&self) -> bool {
         self.rejection().is_none()
     }
-
-    /// The outcome as it was decided.
-    ///
-    /// # Errors
-    /// The state cannot be read.
-    pub fn outcome(&self, view: &dyn View) -> Result<Outcome, ViewFault> {
-        crate::outbox::rules::outcome_of(view, self.kind, &self.stored.verdict)
-    }
-
-    /// The current record of the person whom an accepted command was about, following merges.
-    ///
-    /// # Errors
-    /// The state cannot be read.
-    pub fn person(&self, view: &dyn View) -> Result<Option<PersonVersion>, ViewFault> {
-        let mut record = match self.stored.verdict {
-            Verdict::Accepted { person, .. } => view.version(person)?,
-            Verdict::Stayed { made, .. } => view.version(made.person)?,
-            _ => None,
-        };
-        while let Some(kept) = record.as_ref().and_then(PersonVersion::merged_into) {
-            record = view.version(kept)?;
-        }
-        Ok(record)
-    }
-}
-
-/// The receipt of a queued command, once it has been decided.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn receipt(view: &dyn View, tracking: Tracking) -> Result<Option<Receipt>, ViewFault> {
-    read(view, &DirectoryKey::Receipt(tracking))
-}
-
-/// The [`receipt`], or else that of the direct request that was accepted under the same key.
-///
-/// # Errors
-/// The state cannot be read.
-pub fn receipt_or_direct(
-    view: &dyn View,
-    tracking: Tracking,
-) -> Result<Option<Receipt>, ViewFault> {
-    match receipt(view, tracking)? {
-        None => read(view, &DirectoryKey::DirectOutcome(tracking)),
-        found => Ok(found),
-    }
-}
-
-pub(crate) fn read(view: &dyn View, key: &DirectoryKey) -> Result<Option<Receipt>, ViewFault> {
-    Ok(match view.directory_value(key)? {
-        Some(DirectoryValue::Receipt(receipt)) => Some(*receipt),
-        _ => None,
-    })
 }
 
 /// Whether an actor may see the items that were taken in for `area`.

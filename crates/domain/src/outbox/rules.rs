@@ -8,16 +8,18 @@
 use crate::civil::rules::birth;
 use crate::engine::gates::Feature;
 use crate::engine::rules::retries::Known;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::engine::rules::{dated_key, verdict};
 use crate::law::policy::Denial;
+use crate::outbox::state::{outcome_of, read};
 use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
-use crate::person::rules::{earlier_record, findings};
+use crate::person::rules::earlier_record;
+use crate::person::state::history;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView as _};
 use crate::{
-    Accepted, CalendarDate, Command, CommandName, IdempotencyKey, KeyValidity, MadeVersion,
-    Mutation, NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance, Rejection, Role,
-    StayId, StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
+    Accepted, CalendarDate, Command, CommandName, IdempotencyKey, KeyValidity, Mutation,
+    NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance, Rejection, Role, StayId,
+    StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
 };
 
 const WITHDRAWN: Rejection = Rejection::Held {
@@ -46,7 +48,7 @@ impl Tracked {
         };
         let receipt = outbox::receipt(work.view, tracking)?;
         let direct = match (&receipt, work.queued()) {
-            (None, Some(_)) => outbox::read(work.view, &DirectoryKey::DirectOutcome(tracking))?,
+            (None, Some(_)) => read(work.view, &DirectoryKey::DirectOutcome(tracking))?,
             _ => None,
         };
         let direct = direct.filter(|it| it.stored.fingerprint == sent.fingerprint);
@@ -205,52 +207,6 @@ fn stored_under(
     dated_key(work.view, principal, key)?
         .filter(|key| key.standing(work.time) != KeyValidity::Expired)
         .map_or(Ok(None), |key| work.view.outcome(principal, &key))
-}
-
-/// Rebuilds the outcome of a queueable command.
-pub(crate) fn outcome_of(
-    view: &dyn View,
-    kind: CommandName,
-    verdict: &Verdict,
-) -> Result<Outcome, ViewFault> {
-    let damaged = || ViewFault::Unreadable("a receipt leads to no version or stay".into());
-    let (result, position, time) = match verdict.clone() {
-        Verdict::Rejected {
-            rejection,
-            position,
-            time,
-            ..
-        } => (Err(rejection), position, time),
-        Verdict::Stayed {
-            made,
-            position,
-            time,
-            ..
-        } => (Ok(Accepted::Stay(made)), position, time),
-        Verdict::Accepted {
-            person, version, ..
-        } => {
-            let made = view.version_at(person, version)?.ok_or_else(damaged)?;
-            let mut findings = findings::told_by_name(kind, &made);
-            if view.version(person)?.is_some_and(|it| it.is_voided()) {
-                findings.push(findings::voided());
-            }
-            let accepted = Accepted::Version(MadeVersion {
-                person,
-                pin: made.pin,
-                version,
-                findings,
-            });
-            (Ok(accepted), made.provenance.position, made.provenance.time)
-        }
-        _ => return Err(damaged()),
-    };
-    Ok(Outcome {
-        result,
-        position,
-        time,
-        replayed: true,
-    })
 }
 
 /// Stops a valid queued command if an officer must first see what was registered meanwhile.

@@ -9,6 +9,7 @@ pub(crate) mod record;
 pub(crate) mod rules;
 pub(crate) mod state;
 pub(crate) mod timeline;
+pub(crate) mod told;
 pub(crate) mod valid_time;
 pub(crate) mod version;
 

@@ -2,7 +2,7 @@
 //!
 //! Past dates, the current value after a late entry and the statistics all read this timeline.
 
-use crate::engine::rules::Parted;
+use crate::mistakes::parted::Parted;
 use crate::mistakes::revision::Standing;
 use crate::{
     CalendarDate, EmailAddress, FIELDS, FieldValue, MobileNumber, PersonData, PersonField,

@@ -6,11 +6,12 @@ use crate::civil::entered::{Entered, household_number};
 use crate::civil::link::{Link, LinkEnding, RelationshipRole};
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::provenance::{FormKey, Principal, Provenance};
+use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::mistakes::revision::Revision;
 use crate::person::fields::PersonField;
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::Pin;
-use crate::person::record::{Death, Finding, PersonData};
+use crate::person::record::{Death, Finding, PersonData, RelatedPerson};
 use crate::residence::domicile::{Domicile, HouseholdKey, Locality};
 use crate::residence::household::{Residence, Task, TaskKind};
 use crate::units::Units;
@@ -95,6 +96,23 @@ impl PersonVersion {
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.merged_into().is_some() || self.is_voided()
+    }
+
+    /// Whether an upgrade made this version.
+    pub(crate) fn is_upgrade(&self) -> bool {
+        self.provenance.actor.principal.as_str() == UPGRADE_PRINCIPAL
+    }
+
+    /// This person as another record names it.
+    pub(crate) fn as_relative(&self) -> RelatedPerson {
+        let data = &self.data;
+        RelatedPerson {
+            name: data.name.clone(),
+            pin: self.pin,
+            // The number says who it is; who reads this record may not see all of the other one.
+            cmnd: None,
+            nationality: data.nationalities.codes().first().copied(),
+        }
     }
 
     /// Whether a PIN of this record resolves differently in another version of it.

@@ -4,13 +4,13 @@
 mod upload;
 
 use crate::law::policy::Resource;
-use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::values::codes::coded;
 use crate::{
     CalendarDate, CommandName, PersonId, PersonRef, PersonVersion, Provenance, Reason, Rejection,
-    VersionNumber, View, ViewFault,
+    VersionNumber,
 };
 
+pub use super::state::attachments::AttachmentView;
 pub use upload::{AttachmentId, Hour, ScanFile, ScanFormat, Upload};
 
 /// The size limit of one scan.
@@ -143,29 +143,3 @@ pub fn obstacle(
         (scans.len() >= PER_RECORD_MAX).then_some(AttachmentRule::RecordFull)
     }
 }
-
-/// Typed reads of scans. Each fails only if the state cannot be read.
-pub trait AttachmentView: View {
-    /// One scan.
-    fn attachment(&self, id: AttachmentId) -> Result<Option<Attachment>, ViewFault> {
-        Ok(match self.directory_value(&DirectoryKey::Attachment(id))? {
-            Some(DirectoryValue::Attachment(it)) => Some(*it),
-            _ => None,
-        })
-    }
-
-    /// The scans of one record, oldest first, without those of records merged into it.
-    fn attachments(&self, record: PersonId) -> Result<Vec<Attachment>, ViewFault> {
-        let Some(DirectoryValue::Attachments(ids)) =
-            self.directory_value(&DirectoryKey::Attachments(record))?
-        else {
-            return Ok(Vec::new());
-        };
-        let missing = || ViewFault::Unreadable(format!("a scan of record {record} is missing"));
-        ids.into_iter()
-            .map(|id| self.attachment(id)?.ok_or_else(missing))
-            .collect()
-    }
-}
-
-impl<V: View + ?Sized> AttachmentView for V {}

@@ -4,12 +4,12 @@ pub mod attachments;
 pub(crate) mod officer;
 pub(crate) mod parent_access;
 pub(crate) mod rules;
+mod state;
 
-pub use parent_access::{
-    ParentBar, ParentBarCommand, has_parental_access, kept_record, parent_bars,
-};
+pub use parent_access::{ParentBar, ParentBarCommand};
 pub use rules::open_work::{
     WorkEntry, WorkItem, WorkQueue, affected_records, is_task_for, office_locality, open_work,
     task_entry,
 };
 pub use rules::{Carried, Restriction, restrictions, verify_registers};
+pub use state::parents::{has_parental_access, kept_record, parent_bars};

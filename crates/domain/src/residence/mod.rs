@@ -6,3 +6,4 @@ pub(crate) mod household;
 pub mod moves;
 pub(crate) mod rules;
 pub(crate) mod short_stay;
+mod state;

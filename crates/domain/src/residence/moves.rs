@@ -3,11 +3,12 @@
 //! A request is stored beside the records and changes none, so it gives the new ward no access.
 //! The last confirmation registers everybody in one command.
 
-use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView};
+pub use super::state::MoveView;
+
 use crate::values::codes::coded;
 use crate::{
     CalendarDate, CommandName, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place,
-    Principal, Reason, SourceDocument, Timestamp, View, ViewFault,
+    Principal, Reason, SourceDocument, Timestamp,
 };
 
 /// Where the persons of a request are to live.
@@ -189,55 +190,4 @@ impl Move {
     pub fn listed_at(&self) -> Timestamp {
         self.closed.as_ref().unwrap_or(&self.requested).time
     }
-
-    /// Its entries in the offices' lists and in the index of open requests.
-    #[must_use]
-    pub fn index(&self) -> Vec<(DirectoryKey, DirectoryValue)> {
-        let listed = |list, locality| {
-            let key = DirectoryKey::ListedMove(list, locality, self.listed_at(), self.number);
-            (key, DirectoryValue::Locality(locality))
-        };
-        let destination = Locality::of(&self.place, &Place::default());
-        if self.state != MoveState::Open {
-            let was_asked = self.movers.iter().any(|it| it.state != MoverState::Exempt);
-            return Vec::from_iter(was_asked.then(|| listed(MoveList::Answered, destination)));
-        }
-        let mut entries = vec![listed(MoveList::Waiting, destination)];
-        let mut homes = Vec::new();
-        for mover in &self.movers {
-            let number = DirectoryValue::Number(self.number.into());
-            entries.push((DirectoryKey::OpenMove(mover.person), number));
-            if mover.state == MoverState::Waiting && !homes.contains(&mover.home) {
-                homes.push(mover.home);
-                entries.push(listed(MoveList::ToConfirm, mover.home));
-            }
-        }
-        entries
-    }
 }
-
-/// Typed reads of requests. Each fails only if the state cannot be read.
-pub trait MoveView: DirectoryView {
-    /// The request with a number.
-    fn move_request(&self, number: u32) -> Result<Option<Move>, ViewFault> {
-        Ok(match self.directory_value(&DirectoryKey::Move(number))? {
-            Some(DirectoryValue::Move(request)) => Some(*request),
-            _ => None,
-        })
-    }
-
-    /// The open request that a person is in.
-    fn open_move(&self, person: PersonId) -> Result<Option<Move>, ViewFault> {
-        let number = self.number(&DirectoryKey::OpenMove(person))?;
-        let number = number.and_then(|it| u32::try_from(it).ok());
-        number.map_or(Ok(None), |number| self.move_request(number))
-    }
-
-    /// The number of the latest request, or 0.
-    fn last_move(&self) -> Result<u32, ViewFault> {
-        let last = self.number(&DirectoryKey::LastMove)?.unwrap_or(0);
-        Ok(u32::try_from(last).unwrap_or(u32::MAX))
-    }
-}
-
-impl<V: View + ?Sized> MoveView for V {}

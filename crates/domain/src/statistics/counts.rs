@@ -3,9 +3,9 @@
 //! Apply, the migration and `banyan verify` share these functions, so their results are part of the
 //! storage format.
 
-use super::Movement;
 use crate::cards::Card;
 use crate::indexes::Measure;
+use crate::values::codes::coded;
 use crate::{AreaCode, Locality, PersonData, Place, ProvinceCode, Sex, Units};
 
 /// The first year whose births, deaths and moves are counted. Earlier years would miss everyone who
@@ -54,6 +54,20 @@ pub enum Period {
 /// The key of a stored row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RowKey(pub Scope, pub Period);
+
+coded! {
+    /// How a person enters or leaves the population of a locality.
+    Movement {
+        /// Born to its population.
+        Birth = 1 "BIRTH",
+        /// Died as a resident.
+        Death = 2 "DEATH",
+        /// Moved in from another commune, from abroad or after having no residence.
+        Arrival = 3 "ARRIVAL",
+        /// Moved to another commune or abroad, or was deregistered.
+        Departure = 4 "DEPARTURE",
+    }
+}
 
 /// One count in a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

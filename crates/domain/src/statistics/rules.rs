@@ -1,13 +1,14 @@
 //! Maintains the counts of the [statistics](crate::statistics).
 
 pub(super) mod census;
-pub(super) mod movements;
+mod movements;
 
 use std::collections::BTreeMap;
 
 use crate::cards::{Card, CardId, CardValue, CardView as _};
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
+use crate::person::state::history;
 use crate::statistics::{Cell, Census, Fact, RowKey};
 use crate::{FeatureLevel, Mutation, PersonVersion, View, ViewFault};
 

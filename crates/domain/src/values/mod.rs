@@ -8,6 +8,7 @@ pub(crate) mod faults;
 pub(crate) mod ids;
 pub(crate) mod legacy_font;
 pub(crate) mod letters;
+pub(crate) mod level;
 pub mod limits;
 pub(crate) mod name;
 pub(crate) mod order;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::engine::features::FeatureLevel;
 use crate::values::date::BirthDate;
 use crate::values::faults::{Fault, FaultReason};
 use crate::values::letters::{is_letter, lower};
+use crate::values::level::FeatureLevel;
 use crate::values::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
 use crate::values::reasons;
 use crate::values::spelling::{common, fold_parts, spellings};

@@ -7,8 +7,8 @@ use super::{Fault, Tree};
 const TABLES: &[&str] = &[
     "crates/domain/src/legacy/migration.rs",
     "crates/domain/src/engine/command/metadata.rs",
-    "crates/domain/src/engine/features.rs",
     "crates/domain/src/engine/gates.rs",
+    "crates/domain/src/values/level.rs",
 ];
 
 pub(crate) fn check(tree: &Tree) -> Vec<Fault> {

@@ -2,7 +2,7 @@
 
 mod imports;
 
-use crate::cards::signer::revoked_signers;
+use crate::cards::revoked_signers;
 use crate::cards::{
     Card, CardCause, CardCommand, CardSettings, CardState, CardStep, CardView as _,
 };

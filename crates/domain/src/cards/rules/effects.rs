@@ -4,8 +4,8 @@
 //! in the same batch as the change.
 
 use super::writer::Writer;
+use crate::cards::has_revoked_signer;
 use crate::cards::have_images_expired;
-use crate::cards::signer::has_revoked_signer;
 use crate::cards::{Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _};
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;

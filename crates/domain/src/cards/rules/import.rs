@@ -11,7 +11,8 @@ use crate::cards::{
     ExistingCard, MadeCard,
 };
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Decided, Work, history};
+use crate::engine::rules::work::{Decided, Work};
+use crate::person::state::history;
 use crate::{
     Accepted, CalendarDate, CommandName, PersonId, PersonVersion, Pin, VersionNumber, ViewFault,
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::cards::signer::card_queue_keys;
+use crate::cards::card_queue_keys;
 use crate::cards::{
     Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard,
 };

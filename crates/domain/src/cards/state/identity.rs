@@ -7,7 +7,7 @@ use crate::cards::{
     BiometricFinding, Capture, CaptureRef, Card, CardId, CardView, FindingKind, ReviewDecision,
 };
 use crate::engine::gates::Feature;
-use crate::registers::parent_access::kept_record;
+use crate::registers::kept_record;
 use crate::{PersonVersion, ViewFault};
 
 /// Why none of a person's files can proceed.

@@ -22,11 +22,12 @@ use std::collections::{BTreeMap, VecDeque};
 use super::naming;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::{Change, Staged};
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::indexes::Term;
 use crate::legacy::level_3::families;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
+use crate::person::state::history;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,

@@ -2,7 +2,8 @@
 
 use super::naming::names_agree;
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
+use crate::person::state::history;
 use crate::{
     HouseholdVersion, Link, PersonId, PersonVersion, RelatedPerson, Relation, RelationToHead,
     RelationshipRole as Role, ViewFault,

@@ -13,18 +13,6 @@ pub(crate) fn parent(data: &mut PersonData, sex: Sex) -> Option<&mut Option<Rela
     }
 }
 
-/// A person as another record names it.
-pub(crate) fn of(person: &PersonVersion) -> RelatedPerson {
-    let data = &person.data;
-    RelatedPerson {
-        name: data.name.clone(),
-        pin: person.pin,
-        // The number says who it is; who reads this record may not see all of the other one.
-        cmnd: None,
-        nationality: data.nationalities.codes().first().copied(),
-    }
-}
-
 /// Whether an item can mean that person: by number, and where it has none, by name.
 pub(crate) fn means(
     work: &Work<'_>,

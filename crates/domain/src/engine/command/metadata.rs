@@ -3,9 +3,9 @@
 use std::fmt;
 
 use super::provenance::{DocumentKind as Doc, LegalBasis as Basis};
-use crate::engine::features::FeatureLevel;
 use crate::mistakes::reversal::{ENTER_AGAIN, Reversal};
 use crate::values::codes::coded;
+use crate::values::level::FeatureLevel;
 
 /// The subject of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

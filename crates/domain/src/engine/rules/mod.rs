@@ -17,12 +17,10 @@ mod writes;
 
 pub use crate::cards::rules::fingerprint_duplicate;
 pub use crate::legacy::migration::{has_drifted, migrate, migrate_families, migrate_to};
-pub(crate) use crate::mistakes::rules::merged_fields::Parted;
 pub use concerned::persons_concerned;
 pub use expiry::expire;
 pub use prefetch::{LookUp, prefetch_keys};
 pub use undated_keys::dated_key;
-pub(crate) use work::history;
 
 use std::borrow::Cow;
 
@@ -40,7 +38,6 @@ use crate::engine::command::{Command, Envelope};
 use crate::engine::gates::Feature;
 use crate::engine::state::transition::{Mutation, Transition};
 use crate::engine::state::view::{Opening, View, ViewFault};
-use crate::legacy::migration;
 use crate::mistakes::rules::{annulment, duplicate, reversal, void};
 use crate::outbox::Hold;
 use crate::outbox::rules as queued;
@@ -304,11 +301,6 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
     );
     mutations.push(Mutation::PutCounters(counters));
     Ok(Transition { mutations, outcome })
-}
-
-/// Whether an upgrade made the version.
-pub(crate) fn is_upgrade(version: &crate::PersonVersion) -> bool {
-    version.provenance.actor.principal.as_str() == migration::PRINCIPAL
 }
 
 /// An outcome decided here and now.

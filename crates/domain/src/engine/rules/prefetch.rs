@@ -8,7 +8,6 @@ use crate::civil::rules::birth;
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::provenance::{FormKey, Principal};
 use crate::engine::command::{Command, Envelope, Numbering};
-use crate::engine::features::FeatureLevel;
 use crate::indexes::Term;
 use crate::indexes::book::{book_year, in_book};
 use crate::person::person_ref::PersonRef;
@@ -22,6 +21,7 @@ use crate::statistics::{Fact, RowKey};
 use crate::units::Units;
 use crate::values::codes::Sex;
 use crate::values::date::{BirthDate, CalendarDate};
+use crate::values::level::FeatureLevel;
 use crate::values::places::Place;
 
 /// A look-up in an index, by the method of [`View`](crate::View) that makes it.

@@ -18,6 +18,7 @@ use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::mistakes::rules::annulment;
 use crate::person::rules::findings;
+use crate::person::told;
 use crate::person::version::PersonVersion;
 use crate::registers::rules::attachments;
 use crate::residence::rules::{moves, notice, permanent, stay};
@@ -171,7 +172,7 @@ fn first_outcome(
                 && version.get() == 1
                 && work.record(person)?.is_voided()
             {
-                findings.push(findings::voided());
+                findings.push(told::voided());
             }
             let outcome = Outcome {
                 position: made.provenance.position,

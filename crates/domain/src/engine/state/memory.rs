@@ -9,7 +9,7 @@ use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::outcome::StoredOutcome;
 use crate::engine::command::provenance::{FormKey, Principal};
 use crate::engine::event::Event;
-use crate::engine::features::{FeatureLevel, Features};
+use crate::engine::features::Features;
 use crate::engine::state::overlay::{Changes, first_keys};
 use crate::engine::state::tables::Tables;
 use crate::engine::state::transition::Mutation;
@@ -26,6 +26,7 @@ use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::statistics::{Counts, RowKey};
 use crate::units::{ReformNumber, ReformRecord, Units};
 use crate::values::ids::{HouseholdId, PersonId, StayId, Timestamp, VersionNumber};
+use crate::values::level::FeatureLevel;
 use crate::values::name::NameKey;
 
 /// A whole registry in memory: the reference model that stores are compared with.

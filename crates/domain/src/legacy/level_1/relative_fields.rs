@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::civil::rules::death_links::{died, is_taken};
-use crate::civil::rules::naming::{means, of, parent};
+use crate::civil::rules::naming::{means, parent};
 use crate::engine::rules::work::Work;
 use crate::{
     CalendarDate, Link, LinkEnding, MaritalStatus, PersonVersion, RelatedPerson, RelationshipRole,
@@ -12,7 +12,7 @@ use crate::{
 
 /// Writes down whom a new link leads to, where the record has an item for that.
 pub(crate) fn name(version: &mut PersonVersion, other: &PersonVersion, tie: RelationshipRole) {
-    let named = Some(of(other));
+    let named = Some(other.as_relative());
     let first = spouses(version).filter(|link| link.holds()).count() < 2;
     let data = Arc::make_mut(&mut version.data);
     match tie {
@@ -121,7 +121,7 @@ fn marriage(
 ) -> Result<(Option<MaritalStatus>, Option<RelatedPerson>), ViewFault> {
     if let Some(link) = spouses(version).find(|link| link.holds()) {
         let spouse = work.record(link.person)?;
-        return Ok((Some(MaritalStatus::Married), Some(of(&spouse))));
+        return Ok((Some(MaritalStatus::Married), Some(spouse.as_relative())));
     }
     let over = (Some(MaritalStatus::DivorcedOrWidowed), None);
     let has_been = spouses(version).any(|link| !link.is_void());
@@ -179,7 +179,7 @@ pub(crate) fn undo_widowhood(
         let before = work.version_at(survivor.person, before)?.data;
         let data = Arc::make_mut(&mut survivor.data);
         data.marital_status = before.marital_status;
-        data.spouse = before.spouse.clone().or_else(|| Some(of(voided)));
+        data.spouse = before.spouse.clone().or_else(|| Some(voided.as_relative()));
     }
     Ok(())
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use crate::civil::entered::{Entered, LaterSpouse, Listed, Remarriage};
 use crate::civil::rules::death_links::is_taken;
 use crate::civil::rules::families::listed_tie;
-use crate::civil::rules::naming;
 use crate::engine::rules::work::Work;
 use crate::values::address::streets_agree;
 use crate::{
@@ -128,7 +127,9 @@ fn remarriages(
                 add(LaterSpouse::Nobody);
                 continue;
             }
-            let spouse = naming::of(&work.version_at(link.person, VersionNumber(1))?);
+            let spouse = work
+                .version_at(link.person, VersionNumber(1))?
+                .as_relative();
             let data = Arc::make_mut(data);
             data.spouse = Some(RelatedPerson {
                 pin: link.pin,

@@ -3,11 +3,11 @@
 use std::ops::Range;
 
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::history;
 use crate::indexes::SearchKey;
 use crate::indexes::book::document_key;
 use crate::indexes::rules::Indexer;
 use crate::indexes::search::search_entries;
+use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::{Mutation, PersonId, View, ViewFault};
 

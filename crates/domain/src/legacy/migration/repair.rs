@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::history;
+use crate::mistakes::parted::FILLED_FROM;
+use crate::person::state::history;
 use crate::values::codes::coded;
 use crate::{FeatureLevel, PersonId, PersonVersion, View, ViewFault};
 
@@ -53,7 +55,7 @@ impl Repair {
     pub(crate) const fn reason(self) -> &'static str {
         match self {
             Self::WardQualified => "added the parent unit of a ward whose code was reused",
-            Self::MergeCompleted => "filled from ",
+            Self::MergeCompleted => FILLED_FROM,
             Self::FamilyLinked => "linked the relatives and household that forms name",
             Self::ChangeRestored => "restored the change with the latest effective date",
             Self::VoidRequested => "deleted by another system",
@@ -61,12 +63,6 @@ impl Repair {
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
         }
-    }
-
-    /// The reason of a version that completes the merge of `closed`.
-    pub(crate) fn completion_reason(closed: PersonId) -> String {
-        let start = Self::MergeCompleted.reason();
-        format!("{start}R{closed}, which was merged into this record")
     }
 
     /// The repairs that a record has had.
@@ -96,7 +92,7 @@ impl Repair {
         match repairs.find(|it| it.level() == level && reason.starts_with(it.reason())) {
             // The request is made in the name of the officer who deleted the person.
             Some(Self::VoidRequested) => Some(Self::VoidRequested),
-            _ if principal != super::PRINCIPAL => None,
+            _ if principal != UPGRADE_PRINCIPAL => None,
             // The relatives who follow a restored change get no reason.
             repair => repair.or(Some(Self::FamilyDerived)),
         }

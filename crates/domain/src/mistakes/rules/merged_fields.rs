@@ -1,14 +1,15 @@
 //! What a merge does to the fields and the household of the kept record, and how parting undoes it.
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use super::merged_links;
 use crate::civil::rules::{families, naming};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
+use crate::mistakes::parted::filled_by;
 use crate::person::rules::correction;
+use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
@@ -254,46 +255,6 @@ pub(crate) fn overruled(
         .filter(|info| choice(command, info.field) == Some(false));
     let changed = chosen.find(|info| kept.data.value(info.field) != ours.data.value(info.field));
     changed.map(|info| format!("data.{}", info.name))
-}
-
-/// Returns the version that filled a record from `closed`: the merge, or its completion.
-fn filled_by<'a>(
-    versions: impl IntoIterator<Item = &'a PersonVersion>,
-    merged: VersionNumber,
-    closed: PersonId,
-) -> VersionNumber {
-    let reason = crate::legacy::migration::Repair::completion_reason(closed);
-    let completed = versions.into_iter().find(|it| {
-        let source = &it.provenance;
-        it.version > merged
-            && source.actor.principal.as_str() == crate::legacy::migration::PRINCIPAL
-            && source.reason.iter().any(|it| it.as_str() == reason)
-    });
-    completed.map_or(merged, |it| it.version)
-}
-
-/// A merge that was parted again, as versions of the kept record.
-pub(crate) struct Parted {
-    pub(crate) merged: VersionNumber,
-    /// From the version that took the other record's values, until the parting.
-    pub(crate) filled: Range<VersionNumber>,
-}
-
-impl Parted {
-    /// Returns a record's parted merges, newest first. `versions` may come in any order.
-    pub(crate) fn of<'a>(versions: impl Iterator<Item = &'a PersonVersion> + Clone) -> Vec<Self> {
-        let newest = versions.clone().max_by_key(|it| it.version);
-        let ties = newest.into_iter().flat_map(|it| it.links.iter().rev());
-        let parted = ties.filter(|it| it.tie == RelationshipRole::ClosedRecord);
-        Vec::from_iter(parted.filter_map(|tie| {
-            let end = tie.ended.as_ref()?.recorded;
-            let earlier = versions.clone().filter(|it| it.version < end);
-            Some(Self {
-                merged: tie.recorded,
-                filled: filled_by(earlier, tie.recorded, tie.person)..end,
-            })
-        }))
-    }
 }
 
 /// Takes back what a merge, or its completion, filled in, unless it has been changed since.

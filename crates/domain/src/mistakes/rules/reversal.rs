@@ -17,8 +17,9 @@ pub(crate) use parting::part;
 
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Decided, Work, history};
+use crate::engine::rules::work::{Decided, Work};
 use crate::mistakes::revision::{Amendment, EventEffect, Standing};
+use crate::person::state::history;
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, Duplicate, DuplicateStep, EntryRef, Envelope,

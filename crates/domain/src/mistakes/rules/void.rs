@@ -3,10 +3,12 @@
 use crate::civil::rules::reciprocal_links::{Others, half_of};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Decided, Work, history};
+use crate::engine::rules::work::{Decided, Work};
 use crate::indexes::Term;
 use crate::mistakes::state::void_request::has_request_outside_undo;
 use crate::person::rules::{earlier_record, findings};
+use crate::person::state::history;
+use crate::person::told;
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;
 use crate::sharing::rules::two_officers;
@@ -177,7 +179,7 @@ fn void(
     let mut households = Households::default();
     households.leave(work, current)?;
     version.residence = None;
-    version.findings = vec![findings::voided()];
+    version.findings = vec![told::voided()];
     let mut change = Change::new(Vec::new(), Some(current), version, EVENT);
     change.kin(others.changed());
     change.households = households;

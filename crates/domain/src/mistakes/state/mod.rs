@@ -1,3 +1,4 @@
 //! Reads of the mistakes that a record's history holds.
 
+pub(crate) mod moves;
 pub(crate) mod void_request;

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
+use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, ViewFault};
 

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use super::plausibility::{PREGNANCY_DAYS_MIN, TWIN_DAYS_MAX};
 use crate::engine::gates::Feature;
 use crate::engine::rules::form_key;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::indexes::Term;
 use crate::indexes::book::{book_year, book_year_of, in_book};
 use crate::law::policy::is_at_home;
+use crate::person::state::history;
 use crate::units::Area;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{

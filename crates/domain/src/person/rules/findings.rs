@@ -7,11 +7,13 @@ use crate::engine::command::Command;
 use crate::engine::command::metadata::CommandName;
 use crate::engine::command::rejection::PlaceProblem;
 use crate::engine::event::EventKind;
+use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
 use crate::law::policy::is_at_home;
 use crate::person::pin::Pin;
 use crate::person::record::{Finding, PersonData};
+use crate::person::told::{told_by_name, voided};
 use crate::person::version::PersonVersion;
 use crate::residence::household::ResidenceEnding;
 use crate::units::UnitsOn;
@@ -48,8 +50,8 @@ pub(crate) fn of(
             CalendarDate::in_viet_nam(work.time),
         )
     };
-    let is_upgrade = work.has(Feature::Timeline)
-        && work.envelope.actor.principal.as_str() == crate::legacy::migration::PRINCIPAL;
+    let is_upgrade =
+        work.has(Feature::Timeline) && work.envelope.actor.principal.as_str() == UPGRADE_PRINCIPAL;
     if matches!(work.envelope.command, Command::CorrectPerson(_))
         && event != EventKind::KinChanged
         && !is_upgrade
@@ -130,11 +132,6 @@ pub(crate) fn of(
     }
     findings.truncate(FINDINGS_MAX);
     findings
-}
-
-/// The finding that marks a record as void.
-pub(crate) fn voided() -> Finding {
-    Finding::new(FindingCode::RecordVoided, "life_status")
 }
 
 /// What commands have told of the death on record, which the record itself does not say.
@@ -233,25 +230,6 @@ pub(crate) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding
         }
         Command::VoidRecord(_) | Command::RevertEvent(_) => Vec::new(),
         _ => told_by_name(command.name(), version),
-    }
-}
-
-/// [`told_to`] for the commands that neither link nor void records.
-pub(crate) fn told_by_name(command: CommandName, version: &PersonVersion) -> Vec<Finding> {
-    match command {
-        CommandName::RecordDeath | CommandName::AnnulDeath => {
-            let mut findings = version.findings.clone();
-            findings.retain(|finding| finding.field.starts_with("death"));
-            findings
-        }
-        _ if command.is_of_residence() => {
-            let about = |finding: &&Finding| {
-                let item = finding.field.split('.').next().unwrap_or_default();
-                item.ends_with("residence") || item.ends_with("absence")
-            };
-            version.findings.iter().filter(about).cloned().collect()
-        }
-        _ => version.findings.clone(),
     }
 }
 

@@ -82,7 +82,7 @@ impl Past<'_> {
             data.spouse = self
                 .versions(link.person, linked)?
                 .last()
-                .map(crate::civil::rules::naming::of);
+                .map(PersonVersion::as_relative);
         }
         for link in own.last().into_iter().flat_map(|it| &it.links) {
             let fields = match link.tie {
@@ -135,7 +135,7 @@ impl Past<'_> {
             let earlier = truth.data.household.as_ref().unwrap_or(stated);
             let mut heads = earlier.head().into_iter().chain(stated.head());
             let named = heads.find(|it| it.pin == then.pin).cloned();
-            let mut named = named.unwrap_or_else(|| crate::civil::rules::naming::of(&then));
+            let mut named = named.unwrap_or_else(|| then.as_relative());
             rename(&mut named, &then);
             let number = household_number(truth).and_then(|it| Text::new(it).ok());
             shown = own.to_head.in_household(

@@ -1,12 +1,12 @@
 //! Whom a record names as spouse and guardian on a day. Links tell that better than the items of a record, which say how it was when they were written.
 
 use crate::civil::link::{Link, LinkEnding, RelationshipRole};
-use crate::engine::features::FeatureLevel;
 use crate::mistakes::revision::Standing;
 use crate::person::record::{PersonData, RelatedPerson};
 use crate::person::version::PersonVersion;
 use crate::values::codes::MaritalStatus;
 use crate::values::date::CalendarDate;
+use crate::values::level::FeatureLevel;
 
 /// Holds the items against the links of the day.
 pub(crate) fn follow(

@@ -5,8 +5,9 @@ mod register;
 pub(crate) use register::Scans;
 
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Decided, Work, history};
+use crate::engine::rules::work::{Decided, Work};
 use crate::law::policy::Resource;
+use crate::person::state::history;
 use crate::registers::attachments::{
     Attachment, AttachmentCommand, AttachmentId, AttachmentRule, AttachmentStep,
     AttachmentView as _, Upload, obstacle, resource,

@@ -6,9 +6,8 @@ pub(crate) use register::ParentBars;
 
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
-use crate::registers::parent_access::{
-    ParentBar, ParentBarCommand, holding, parent_bars, stored_bars,
-};
+use crate::registers::parent_access::{ParentBar, ParentBarCommand};
+use crate::registers::state::parents::{holding, parent_bars, stored_bars};
 use crate::sharing::directory::{DirectoryKey, DirectoryRule, DirectoryValue};
 use crate::sharing::drafts::RESTORE_PRINCIPAL;
 use crate::sharing::rules::directory::enabled;

@@ -1,6 +1,7 @@
 //! The replicated state of the directory: one typed key space behind [`View::directory_value`].
 
 mod grantor;
+mod searches;
 
 use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
 use crate::outbox::{Receipt, Tracking};

@@ -4,27 +4,12 @@
 //! at the end of a month is therefore today's, less all later movements, and is never negative.
 
 use crate::person::timeline::Timeline;
-use crate::statistics::{Cell, Census, Fact};
+use crate::statistics::{Cell, Census, Fact, Movement};
 use crate::units::may_be_unsettled_in;
-use crate::values::codes::coded;
 use crate::{
     AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Place, ReformNumber, UnitsOn,
     View, ViewFault,
 };
-
-coded! {
-    /// How a person enters or leaves the population of a locality.
-    Movement {
-        /// Born to its population.
-        Birth = 1 "BIRTH",
-        /// Died as a resident.
-        Death = 2 "DEATH",
-        /// Moved in from another commune, from abroad or after having no residence.
-        Arrival = 3 "ARRIVAL",
-        /// Moved to another commune or abroad, or was deregistered.
-        Departure = 4 "DEPARTURE",
-    }
-}
 
 /// A version's permanent residence, or the reason why it has none.
 #[derive(Clone, Copy, PartialEq)]

@@ -8,14 +8,13 @@ use std::sync::Arc;
 use super::members::{NUMBER, RELATION};
 use super::{At, Family, entry, is_changed};
 use crate::civil::entered::{Entered, Listed, Words};
-use crate::civil::rules::naming;
 use crate::civil::rules::reciprocal_links::{differs, half_of};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Staged;
-use crate::engine::rules::work::history;
 use crate::indexes::Term;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
+use crate::person::state::history;
 use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
@@ -403,7 +402,7 @@ impl Family<'_> {
         at: At,
     ) -> Result<RelatedPerson, ViewFault> {
         let person = self.after(at);
-        let mut named = naming::of(person);
+        let mut named = person.as_relative();
         if let Some((earlier, _)) = earlier.zip(self.referred(earlier, [at])?) {
             let has = |country| person.data.nationalities.codes().contains(country);
             if earlier.nationality.iter().all(has) {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Staged;
-use crate::engine::rules::work::history;
 use crate::indexes::Term;
+use crate::person::state::history;
 use crate::values::address::streets_agree;
 use crate::values::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
 use crate::{

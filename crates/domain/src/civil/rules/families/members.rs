@@ -9,7 +9,7 @@ use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::civil::entered::{Listed, household_number};
 use crate::engine::gates::Feature;
-use crate::engine::rules::work::history;
+use crate::person::state::history;
 use crate::values::address::streets_agree;
 use crate::{
     Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use super::entry::{RELATIVES, relative};
 use super::{At, Family};
 use crate::civil::rules::death_links::lasts;
-use crate::civil::rules::naming;
 use crate::engine::gates::Feature;
 use crate::{Link, PersonData, PersonField, PersonVersion, RelationshipRole as Role, ViewFault};
 
@@ -58,7 +57,7 @@ impl Family<'_> {
                 _ => &mut data.legal_representative,
             };
             if let Some(named) = named {
-                named.nationality = naming::of(self.after(other)).nationality;
+                named.nationality = self.after(other).as_relative().nationality;
             }
         }
         Ok(())

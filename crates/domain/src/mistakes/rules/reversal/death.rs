@@ -4,10 +4,11 @@ use super::event::{Event, HouseholdPast, standing};
 use super::{Stop, blocked_by, naming};
 use crate::civil::rules::death_links;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::mistakes::revision::{EventEffect, Standing};
 use crate::mistakes::rules::annulment;
 use crate::person::rules::{findings, registration};
+use crate::person::state::history;
 use crate::{
     CommandName, Death, DeathDate, EventKind, Finding, FindingCode, LinkEnding, RelationshipRole,
     RevertRule,

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use super::{Amends, Stop, naming};
 use crate::civil::rules::families::opened;
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
+use crate::mistakes::parted::Parted;
 use crate::mistakes::revision::{EventEffect, Standing};
-use crate::mistakes::rules::merged_fields::{Filling, Parted, would_take};
+use crate::mistakes::rules::merged_fields::{Filling, would_take};
+use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::{

@@ -12,11 +12,12 @@ use super::links::Pair;
 use super::{Stop, amend, fields, separate};
 use crate::civil::rules::{death, families, link};
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Decided, Work, history};
+use crate::engine::rules::work::{Decided, Work};
 use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::duplicate;
 use crate::mistakes::rules::merged_links::moved_by_closing;
 use crate::person::rules::correction;
+use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::{permanent, stay};
 use crate::{

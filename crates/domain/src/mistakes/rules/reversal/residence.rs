@@ -5,9 +5,10 @@ use std::sync::Arc;
 use super::event::{Event, HouseholdPast, Party, standing};
 use super::{Stop, blocked_by};
 use crate::engine::rules::change::Change;
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::law::Rule;
 use crate::mistakes::revision::{EventEffect, Standing};
+use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::residence::rules::permanent::{is_founded_by, is_newest};
@@ -30,10 +31,8 @@ fn kind(after: &PersonVersion) -> EventKind {
 }
 
 fn later_move(party: &Party) -> Option<&PersonVersion> {
-    party.later(|old, new| {
-        old.official_residence() != new.official_residence()
-            && !crate::engine::rules::is_upgrade(new)
-    })
+    party
+        .later(|old, new| old.official_residence() != new.official_residence() && !new.is_upgrade())
 }
 
 /// Returns everybody who moved to their earlier residence. Later entries about the households

@@ -5,7 +5,6 @@ use std::cmp::Ordering;
 use super::overlay::Overlay;
 use super::{Record, Row};
 use crate::civil::entered::as_entered;
-use crate::engine::rules::is_upgrade;
 use crate::person::timeline::Item;
 use crate::{CalendarDate, CommandName, DocumentKind, PersonRef, PersonVersion, Provenance};
 
@@ -62,7 +61,7 @@ enum Cause {
 fn cause_of(version: &PersonVersion) -> Cause {
     let source = &version.provenance;
     match source.command {
-        _ if is_upgrade(version) => Cause::Derived,
+        _ if version.is_upgrade() => Cause::Derived,
         CommandName::RegisterPerson | CommandName::AllotPin => Cause::Derived,
         // Only the corrected record has the reason.
         CommandName::CorrectPerson if source.reason.is_none() => Cause::Derived,

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::rules::work::{Work, history};
+use crate::engine::rules::work::Work;
 use crate::engine::state::tables::Tables;
+use crate::person::state::history;
 use crate::registers::rules::open_work::WorkEntry;
 use crate::registers::rules::{
     Changed, Effects, Expect, Read, Register, Restriction, by_restore, carried_reason, holder,

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use crate::engine::rules::work::Work;
 use crate::engine::state::tables::Tables;
-use crate::registers::parent_access::{ParentBar, ParentBarCommand, kept_record, parent_bars};
 use crate::registers::rules::open_work::WorkEntry;
 use crate::registers::rules::{
     Changed, Effects, Expect, Read, Register, Restriction, by_restore, carried_reason,
 };
+use crate::registers::{ParentBar, ParentBarCommand, kept_record, parent_bars};
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::{Command, Mutation, PersonId, PersonVersion, Timestamp, View, VoidRule};
 

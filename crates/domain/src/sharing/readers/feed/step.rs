@@ -244,7 +244,7 @@ impl Step {
             return Ok(false);
         };
         // A parting makes several versions of one record.
-        let mut earlier = crate::engine::rules::history(view, made.person)?.into_iter();
+        let mut earlier = crate::person::state::history(view, made.person)?.into_iter();
         let before = earlier.find(|it| it.version < made.version && !is_same_command(it, &made));
         Ok(before.is_some_and(|it| {
             it.is_numbered_unlike(&made) || !it.all_records().eq(made.all_records())
@@ -326,7 +326,7 @@ fn kinds_of(link: &Link) -> Option<(EventKind, EventKind)> {
 
 /// Returns a record's versions, oldest first.
 pub(super) fn history(view: &dyn View, person: PersonId) -> Read<Vec<PersonVersion>> {
-    let mut versions = crate::engine::rules::history(view, person)?;
+    let mut versions = crate::person::state::history(view, person)?;
     versions.reverse();
     Ok(versions)
 }
@@ -337,7 +337,7 @@ pub(super) fn made_with(
     person: PersonId,
     other: &PersonVersion,
 ) -> Read<Option<PersonVersion>> {
-    let mut versions = crate::engine::rules::history(view, person)?.into_iter();
+    let mut versions = crate::person::state::history(view, person)?.into_iter();
     Ok(versions.find(|it| is_same_command(it, other)))
 }
 
