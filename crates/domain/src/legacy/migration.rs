@@ -19,6 +19,7 @@ use crate::engine::rules::work::Work;
 use crate::engine::rules::{ApplyContext, audit, outcome};
 use crate::indexes::Term;
 use crate::indexes::rules::Indexer;
+use crate::legacy::level_3;
 use crate::mistakes::parted::completion_reason;
 use crate::mistakes::rules::merged_fields;
 use crate::person::state::history;
@@ -169,7 +170,7 @@ pub fn migrate_families(
                     &work.record(record.person)?,
                     &closed,
                 )?,
-                None => Some(families::legacy::migrate(work, record.person)?),
+                None => Some(level_3::families::migrate(work, record.person)?),
             };
             if let Some(change) = change
                 && let Some(first) = change.records.first().map(|it| it.after.person)

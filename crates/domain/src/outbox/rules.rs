@@ -19,7 +19,7 @@ use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView as _
 use crate::{
     Accepted, CalendarDate, Command, CommandName, IdempotencyKey, KeyValidity, Mutation,
     NotifyStay, Outcome, PersonId, PersonVersion, Principal, Provenance, Rejection, Role, StayId,
-    StoredOutcome, Timestamp, Transition, Verdict, View, ViewFault,
+    StoredOutcome, Timestamp, Transition, Verdict, ViewFault,
 };
 
 const WITHDRAWN: Rejection = Rejection::Held {

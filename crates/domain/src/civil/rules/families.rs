@@ -39,12 +39,12 @@ pub(crate) type At = usize;
 
 /// A change while the families of its records are brought up to date.
 pub(crate) struct Family<'a> {
-    work: &'a Work<'a>,
-    change: &'a mut Change,
+    pub(crate) work: &'a Work<'a>,
+    pub(crate) change: &'a mut Change,
     /// The number of records that the command itself changed. They come first.
-    given: usize,
+    pub(crate) given: usize,
     /// Records to compare again with those that they name.
-    pending: Vec<At>,
+    pub(crate) pending: Vec<At>,
     /// The heads under each term read so far. Linking changes no form's household or address.
     heads: BTreeMap<Term, Vec<household::Head>>,
     /// Whether records are opened when they are staged.
@@ -126,7 +126,7 @@ fn without_title(name: &PersonName) -> Option<PersonName> {
 }
 
 impl<'a> Family<'a> {
-    fn new(work: &'a Work<'a>, change: &'a mut Change) -> Self {
+    pub(crate) fn new(work: &'a Work<'a>, change: &'a mut Change) -> Self {
         Self {
             work,
             given: change.records.len(),
@@ -141,7 +141,7 @@ impl<'a> Family<'a> {
     }
 
     /// Queues a new or changed record, and those that wait for it.
-    fn introduce(&mut self, at: At) -> Result<(), ViewFault> {
+    pub(crate) fn introduce(&mut self, at: At) -> Result<(), ViewFault> {
         self.pending.push(at);
         let Staged { before, after, .. } = &self.change.records[at];
         let merged = after.closed_records().filter_map(|link| link.pin);
@@ -188,7 +188,7 @@ impl<'a> Family<'a> {
     }
 
     /// The position of a person's next version. The record is read on first use.
-    fn stage(&mut self, person: PersonId) -> Result<At, ViewFault> {
+    pub(crate) fn stage(&mut self, person: PersonId) -> Result<At, ViewFault> {
         let records = &mut self.change.records;
         if let Some(at) = records.iter().position(|it| it.after.person == person) {
             return Ok(at);
@@ -207,7 +207,7 @@ impl<'a> Family<'a> {
     }
 
     /// The person to whom a PIN leads once this change is applied.
-    fn holder(&self, pin: Pin) -> Result<Option<PersonId>, ViewFault> {
+    pub(crate) fn holder(&self, pin: Pin) -> Result<Option<PersonId>, ViewFault> {
         let bound = self.change.bound_pins().find(|(bound, _)| *bound == pin);
         bound.map_or_else(
             || self.work.view.person_by_pin(&pin),
@@ -216,14 +216,14 @@ impl<'a> Family<'a> {
     }
 
     /// The record under a relative's PIN, if there is one.
-    fn named(&mut self, relative: &RelatedPerson) -> Result<Option<At>, ViewFault> {
+    pub(crate) fn named(&mut self, relative: &RelatedPerson) -> Result<Option<At>, ViewFault> {
         let holder = relative.pin.map_or(Ok(None), |pin| self.holder(pin))?;
         holder.map(|person| self.stage(person)).transpose()
     }
 
     /// Whether a form's description fits a record: its present or a former name, and its old card
     /// number if both have one.
-    fn describes(&self, relative: &RelatedPerson, at: At) -> Result<bool, ViewFault> {
+    pub(crate) fn describes(&self, relative: &RelatedPerson, at: At) -> Result<bool, ViewFault> {
         let person = self.after(at);
         let is_other = relative
             .cmnd
@@ -295,7 +295,7 @@ impl<'a> Family<'a> {
     }
 
     /// The date of the earliest document since which the record has said what it says now.
-    fn stated_on(
+    pub(crate) fn stated_on(
         &self,
         at: At,
         same: fn(&PersonData, &PersonData) -> bool,
@@ -312,18 +312,18 @@ impl<'a> Family<'a> {
         Ok(day)
     }
 
-    fn flag(&mut self, at: At, code: FindingCode, field: &str) {
+    pub(crate) fn flag(&mut self, at: At, code: FindingCode, field: &str) {
         let (findings, finding) = (&mut self.after_mut(at).findings, Finding::new(code, field));
         if !findings.contains(&finding) {
             findings.push(finding);
         }
     }
 
-    fn after(&self, at: At) -> &PersonVersion {
+    pub(crate) fn after(&self, at: At) -> &PersonVersion {
         &self.change.records[at].after
     }
 
-    fn after_mut(&mut self, at: At) -> &mut PersonVersion {
+    pub(crate) fn after_mut(&mut self, at: At) -> &mut PersonVersion {
         &mut self.change.records[at].after
     }
 }

@@ -15,7 +15,7 @@ use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::ViewFault;
 use crate::law::Rule;
 use crate::law::policy::Resource;
-use crate::legacy;
+use crate::legacy::level_1::relative_fields;
 use crate::person::pin::Pin;
 use crate::person::record::Finding;
 use crate::person::rules::plausibility;
@@ -89,8 +89,8 @@ pub(crate) fn make(work: &Work<'_>, command: &LinkPersons) -> Decided {
         theirs.links.push(other_half);
     }
     if !work.has(Feature::DerivedFamily) {
-        legacy::kin::follow_new(work, &mut ours, &other, tie, holds)?;
-        legacy::kin::follow_new(work, &mut theirs, &one, tie.reverse(), holds)?;
+        relative_fields::follow_new(work, &mut ours, &other, tie, holds)?;
+        relative_fields::follow_new(work, &mut theirs, &one, tie.reverse(), holds)?;
     }
     Ok(Ok(both_changed(
         (&one, ours),
@@ -171,8 +171,8 @@ pub(crate) fn end(work: &Work<'_>, command: &EndLink) -> Decided {
             ended(command.bond),
         )));
     }
-    legacy::kin::forget(work, &mut ours, &other, tie)?;
-    legacy::kin::forget(work, &mut theirs, &one, tie.reverse())?;
+    relative_fields::forget(work, &mut ours, &other, tie)?;
+    relative_fields::forget(work, &mut theirs, &one, tie.reverse())?;
     let mut others = Others::default();
     others.put_first(&other, theirs);
     others.put_first(&one, ours);

@@ -2,4 +2,4 @@
 
 pub(crate) mod death_links;
 pub(crate) mod link_reassignment;
-mod relative_fields;
+pub(crate) mod relative_fields;

@@ -1,4 +1,4 @@
 //! Families as level 3 makes and stores them.
 
-mod entered;
+pub(crate) mod entered;
 pub(crate) mod families;

@@ -10,7 +10,7 @@ use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
-use crate::legacy;
+use crate::legacy::level_1;
 use crate::person::record::Finding;
 use crate::person::rules::findings::told_of_death;
 use crate::person::version::PersonVersion;
@@ -76,7 +76,7 @@ pub(crate) fn take_back(
     let others = if work.has(Feature::DerivedFamily) {
         Vec::new()
     } else {
-        legacy::death_links::restore(work, current, &mut version)?
+        level_1::death_links::restore(work, current, &mut version)?
     };
     let event = EventKind::DeathAnnulled;
     let mut change = Change::new(Vec::new(), Some(current), version, event);

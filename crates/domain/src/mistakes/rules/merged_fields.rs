@@ -7,6 +7,7 @@ use crate::civil::rules::{families, naming};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
+use crate::legacy::level_1::link_reassignment;
 use crate::mistakes::parted::filled_by;
 use crate::person::rules::correction;
 use crate::person::state::history;
@@ -16,7 +17,7 @@ use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
     PersonData, PersonField, PersonId, PersonVersion, Place, Rejection, RelationToHead,
-    RelationshipRole, VersionNumber, ViewFault, legacy,
+    RelationshipRole, VersionNumber, ViewFault,
 };
 
 /// Fields that come from one record together, so that they cannot contradict each other.
@@ -290,7 +291,7 @@ pub(crate) fn restore(
         }
     }
     if !is_derived {
-        legacy::link_reassignment::follow_later_links(work, merged, kept, ours)?;
+        link_reassignment::follow_later_links(work, merged, kept, ours)?;
     }
     Ok(())
 }

@@ -5,8 +5,9 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::indexes::Term;
+use crate::legacy::level_1::relative_fields;
 use crate::mistakes::state::void_request::has_request_outside_undo;
-use crate::person::rules::{earlier_record, findings};
+use crate::person::rules::earlier_record;
 use crate::person::state::history;
 use crate::person::told;
 use crate::registers::rules as registers;
@@ -15,7 +16,7 @@ use crate::sharing::rules::two_officers;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CommandName, EventKind, ImportId, LinkEnd, LinkEnding, Mutation, PersonVersion, Rejection,
-    ViewFault, VoidRecord, VoidRule, VoidStep, legacy,
+    ViewFault, VoidRecord, VoidRule, VoidStep,
 };
 
 /// Subscribers to corrections learn of every step, and see the life status `VOIDED` at the last.
@@ -136,13 +137,13 @@ fn void(
         version.links[at].ended = Some(end(version.version));
         if let Some(there) = half_of(current, link, theirs) {
             if !work.has(Feature::DerivedFamily) {
-                legacy::kin::undo_widowhood(work, theirs, there, current)?;
+                relative_fields::undo_widowhood(work, theirs, there, current)?;
             }
             theirs.links[there].ended = Some(end(theirs.version));
         }
         // What the relative's own form says stays, and is flagged.
         if !link.from_forms && !work.has(Feature::DerivedFamily) {
-            legacy::kin::forget(work, theirs, current, link.tie.reverse())?;
+            relative_fields::forget(work, theirs, current, link.tie.reverse())?;
         }
     }
     if !work.has(Feature::DerivedFamily) {

@@ -9,7 +9,6 @@ pub(crate) mod officer;
 pub(crate) mod open_work;
 pub(crate) mod parent_bar;
 
-use super::rules::{attachments, correction_request, officer, parent_bar};
 use crate::cards::rules as cards;
 use crate::engine::rules::work::Work;
 use crate::engine::state::tables::Tables;

@@ -6,10 +6,10 @@ use super::{At, Family};
 use crate::civil::entered::{DERIVED_FIELDS, LaterSpouse, Remarriage, as_entered};
 use crate::civil::rules::death_links::died;
 use crate::engine::rules::work::Work;
+use crate::legacy::level_3::entered;
 use crate::{
     Command, DuplicateStep, FieldValue, Link, LinkEnding, MaritalStatus, PersonData, PersonField,
     PersonVersion, Rejection, RelatedPerson, RelationshipKind, RelationshipRole as Role, ViewFault,
-    legacy,
 };
 
 /// The fields that name a relative, and the link from which each is derived.
@@ -35,7 +35,7 @@ pub(crate) fn relative(data: &PersonData, field: PersonField) -> Option<&Related
 /// Puts the entered values into the data of a stored version.
 pub(crate) fn open(work: &Work<'_>, version: &mut PersonVersion) -> Result<(), ViewFault> {
     if version.entered.is_none() {
-        return legacy::entered::recover(work, version);
+        return entered::recover(work, version);
     }
     version.data = as_entered(version);
     version.entered_mut().words = None;
