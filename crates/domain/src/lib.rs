@@ -46,14 +46,14 @@ pub use engine::command::{
 pub use engine::event::{Event, EventKind};
 pub use engine::features::{Features, Migration, TimeGuard, VERSION_TEXT};
 pub use engine::rules::{
-    ApplyContext, LookUp, apply, dated_key, expire, migrate, migrate_families, persons_concerned,
-    prefetch_keys,
+    ApplyContext, LookUp, apply, dated_key, expire, persons_concerned, prefetch_keys,
 };
 pub use engine::state::memory::MemoryView;
 pub use engine::state::overlay::OverlayView;
 pub use engine::state::recording::Recording;
 pub use engine::state::transition::{Mutation, Transition};
 pub use engine::state::view::{Counters, Opening, View, ViewFault};
+pub use legacy::migrate;
 pub use mistakes::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 pub use mistakes::reversal::{
     EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banyan_client::{Client, Contexts, SubmitOptions, new_key};
-use banyan_domain::engine::rules::migrate_to;
+use banyan_domain::legacy::migrate_to;
 use banyan_domain::{
     Command, CommandName, FeatureLevel, PersonId, Pin, Position, Timestamp, View as _,
 };

@@ -28,6 +28,7 @@ pub use enrolment::{
 pub use existing::{ExistingCard, StatedExpiry};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
+pub use rules::open_work::fingerprint_duplicate;
 pub use signer::SignerId;
 pub use state::identity::{BiometricStop, earlier_captures};
 pub use state::retention::{

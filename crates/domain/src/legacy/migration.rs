@@ -125,7 +125,7 @@ pub fn migrate(
 ///
 /// # Errors
 /// The state could not be read; the node must stop.
-pub fn migrate_families(
+fn migrate_families(
     view: &dyn View,
     position: Position,
     persons: Range<u64>,

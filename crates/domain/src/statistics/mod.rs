@@ -7,7 +7,6 @@ pub(crate) mod counts;
 mod readers;
 pub(crate) mod rules;
 
-pub use crate::legacy::level_2::counts::Home;
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Movement, Period, RowKey, Scope};
 pub use readers::report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
 pub use rules::census::Census;

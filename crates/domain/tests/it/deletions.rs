@@ -1,6 +1,6 @@
 //! Hiding a registered person's draft is a request to void the record.
 
-use banyan_domain::engine::rules::migrate_to;
+use banyan_domain::legacy::migrate_to;
 use banyan_domain::sharing::directory::EntryId;
 use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftView as _, is_deleted_for};
 use banyan_domain::{

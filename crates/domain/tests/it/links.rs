@@ -26,7 +26,7 @@ pub(crate) fn links_are_two_sided(view: &MemoryView) {
         if newest(version.person).version != version.version {
             continue;
         }
-        let has_drifted = banyan_domain::engine::rules::has_drifted(view, version);
+        let has_drifted = banyan_domain::legacy::has_drifted(view, version);
         assert_eq!(has_drifted, Ok(false), "{version:?}");
         for link in &version.links {
             assert!(

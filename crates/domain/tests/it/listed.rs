@@ -1,7 +1,7 @@
 //! Household lists in cases that the random histories do not reach.
 
 use banyan_domain::civil::{as_entered, entered_by, household_number};
-use banyan_domain::engine::rules::has_drifted;
+use banyan_domain::legacy::has_drifted;
 use banyan_domain::person::Past;
 use banyan_domain::*;
 

@@ -21,7 +21,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread;
 
-use banyan_domain::engine::rules::has_drifted;
+use banyan_domain::legacy::has_drifted;
 use banyan_domain::{CalendarDate, CommandName, PersonId, PersonVersion, Rejection, View as _};
 
 use self::counts::{Counts, forbids_arrival};

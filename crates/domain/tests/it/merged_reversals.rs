@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::engine::rules::has_drifted;
+use banyan_domain::legacy::has_drifted;
 use banyan_domain::person::Past;
 use banyan_domain::{
     CalendarDate, CommandName, FIELDS, PersonId, PersonVersion, TaskKind, Timestamp, View as _,

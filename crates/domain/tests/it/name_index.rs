@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::engine::rules::migrate_to;
 use banyan_domain::indexes::{NameForm, SearchKey, SearchValue, search_entries};
+use banyan_domain::legacy::migrate_to;
 use banyan_domain::{FeatureLevel, Mutation, PersonId, Position, Sex, View as _};
 
 use crate::fixtures::{person, province};

@@ -485,7 +485,7 @@ fn a_name_that_was_taken_back_links_no_form() {
         let registry = story(&lines.join("\n"));
         let child = record(&registry, 4);
         assert_eq!(
-            banyan_domain::engine::rules::has_drifted(&registry.view, &child),
+            banyan_domain::legacy::has_drifted(&registry.view, &child),
             Ok(false)
         );
         child.links.iter().any(|it| it.holds())

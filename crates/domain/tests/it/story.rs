@@ -65,7 +65,7 @@ use banyan_domain::{
     Transition, VersionNumber, View as _, VoidStep, WithdrawReform, expire, migrate,
 };
 
-use banyan_domain::engine::rules::migrate_to;
+use banyan_domain::legacy::migrate_to;
 use banyan_domain::mistakes::{EventEffect, Standing};
 use banyan_domain::residence::moves::MoveAnswer;
 use banyan_domain::values::limits::KEYS_STORED_MAX;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_domain::cards::fingerprint_duplicate;
 use banyan_domain::engine::Feature;
-use banyan_domain::engine::rules::fingerprint_duplicate;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::registers::is_task_for;
 use banyan_domain::sharing::drafts::DraftView as _;

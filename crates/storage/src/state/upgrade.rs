@@ -8,7 +8,7 @@
 use std::ops::Range;
 
 use banyan_domain::engine::Feature;
-use banyan_domain::engine::rules::migrate_to;
+use banyan_domain::legacy::migrate_to;
 use banyan_domain::{
     FeatureLevel, Features, Migration, Mutation, OverlayView, PersonId, Position, View as _,
     ViewFault,

@@ -4,12 +4,11 @@ mod biometrics;
 mod carry;
 mod effects;
 mod import;
-mod open_work;
+pub(super) mod open_work;
 mod register;
 mod writer;
 
 use banyan_seeded_bugs::{SeededBug, planted};
-pub use open_work::fingerprint_duplicate;
 use writer::Writer;
 
 pub(crate) use register::Cards;

@@ -15,8 +15,6 @@ mod undated_keys;
 pub(crate) mod work;
 mod writes;
 
-pub use crate::cards::rules::fingerprint_duplicate;
-pub use crate::legacy::migration::{has_drifted, migrate, migrate_families, migrate_to};
 pub use concerned::persons_concerned;
 pub use expiry::expire;
 pub use prefetch::{LookUp, prefetch_keys};

@@ -3,9 +3,7 @@
 use crate::engine::gates::Feature;
 use crate::statistics::counts::locality;
 use crate::statistics::{Cell, Census, Fact, Movement};
-use crate::{BirthDate, CalendarDate, FeatureLevel, LifeStatus, Locality, PersonVersion};
-
-const CENSUS: Census = Census(FeatureLevel::RELEASE_0_3);
+use crate::{BirthDate, CalendarDate, LifeStatus, Locality, PersonVersion};
 
 /// The death, flows and monthly movements of a record. `versions` is oldest first.
 pub(crate) fn facts(census: Census, versions: &[&PersonVersion]) -> Vec<Fact> {
@@ -32,7 +30,7 @@ fn death(version: &PersonVersion) -> Option<Fact> {
 
 /// Where one version of a record counts the person, and since when.
 #[derive(Debug, Clone, Copy)]
-pub struct Home {
+struct Home {
     /// `None` for an emigrant.
     locality: Option<Locality>,
     since: Option<CalendarDate>,
@@ -42,8 +40,7 @@ pub struct Home {
 
 impl Home {
     /// That of a version.
-    #[must_use]
-    pub fn of(version: &PersonVersion) -> Self {
+    fn of(version: &PersonVersion) -> Self {
         let data = &version.data;
         let locality = Locality::of(&data.permanent_residence, &data.birth_registration_place);
         Self {
@@ -62,25 +59,15 @@ impl Home {
 }
 
 impl Fact {
-    /// The facts of a record's newest version, below feature level 4.
-    #[must_use]
-    pub fn of_record(version: &PersonVersion) -> Vec<Self> {
-        let mut facts = CENSUS.of_newest(version);
-        facts.extend(death(version));
-        facts
-    }
-
     /// The departure and the arrival below feature level 4, if `after` moves the permanent
     /// residence to another province. A correction has no effective date and is not a move.
-    #[must_use]
-    pub fn of_move(before: &PersonVersion, after: &PersonVersion) -> Option<[Self; 2]> {
+    fn of_move(before: &PersonVersion, after: &PersonVersion) -> Option<[Self; 2]> {
         let [from, to] = [before, after].map(|it| locality(&it.data.permanent_residence));
         Self::flow(from, to, after.since?.year()).filter(|_| !after.is_test())
     }
 
     /// A record's movements at feature level 3. `homes` are those of its versions, newest first.
-    #[must_use]
-    pub fn of_months(newest: &PersonVersion, homes: &[Home]) -> Vec<Self> {
+    fn of_months(newest: &PersonVersion, homes: &[Home]) -> Vec<Self> {
         let Some(first) = homes
             .last()
             .filter(|_| !newest.is_test() && !newest.is_closed())

@@ -5,7 +5,7 @@ mod index;
 mod query;
 mod sources;
 
-use banyan_domain::engine::rules::fingerprint_duplicate;
+use banyan_domain::cards::fingerprint_duplicate;
 use banyan_domain::law::policy::Action;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{PersonId, View as _};

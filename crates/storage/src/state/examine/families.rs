@@ -1,7 +1,7 @@
 //! Links from forms held against the forms, and voided records against what still refers to them.
 
 use banyan_domain::engine::Feature;
-use banyan_domain::engine::rules::has_drifted;
+use banyan_domain::legacy::has_drifted;
 use banyan_domain::{OverlayView, PersonVersion, RelationshipRole, View as _, ViewFault};
 
 use super::{IntegrityReport, Invariant};
