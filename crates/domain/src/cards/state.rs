@@ -8,8 +8,8 @@ pub(super) mod revocation;
 use std::collections::BTreeSet;
 
 use super::{
-    Backlog, CHIP_BYTES_DEFAULT, Calendar, Capture, Card, CardEvent, CardId, CardState,
-    CardValidity, Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
+    Backlog, CHIP_BYTES_DEFAULT, Capture, Card, CardEvent, CardId, CardState, CardValidity,
+    Enrolment, EnrolmentProgress, MatchingField, MatchingMode, Serial, SubjectId,
 };
 use crate::cards::{SignerId, has_revoked_signer};
 use crate::engine::gates::Feature;
@@ -245,11 +245,6 @@ pub trait CardView: View {
             Some(CardValue::Number(number)) => number,
             _ => 0,
         })
-    }
-
-    /// The holidays of a year and the next.
-    fn holidays_from(&self, year: u16) -> Result<BTreeSet<CalendarDate>, ViewFault> {
-        Ok(Calendar::from_year(self, year)?.holidays)
     }
 
     /// The room for a card's files on its chip, in bytes.

@@ -8,7 +8,7 @@ use crate::cards::{
 };
 use crate::engine::gates::Feature;
 use crate::registers::kept_record;
-use crate::{PersonVersion, ViewFault};
+use crate::{PersonVersion, View, ViewFault};
 
 /// Why none of a person's files can proceed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

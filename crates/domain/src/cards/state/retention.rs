@@ -1,7 +1,7 @@
 //! Decides which applications have lost their images. Reads, collection and backups all ask here.
 
-use crate::cards::{Capture, Card, CardKey, CardState, CardView};
-use crate::{Timestamp, VersionNumber, ViewFault};
+use crate::cards::{Capture, Card, CardKey, CardState, CardView as _};
+use crate::{Timestamp, VersionNumber, View, ViewFault};
 
 const DAY_MS: i64 = 86_400_000;
 

@@ -9,7 +9,7 @@ use crate::{View, ViewFault};
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn revoked_signers(view: &dyn View) -> Result<BTreeSet<SignerId>, ViewFault> {
+pub fn revoked_signers(view: &(impl View + ?Sized)) -> Result<BTreeSet<SignerId>, ViewFault> {
     Ok(match view.card_entry(&CardKey::RevokedSigners)? {
         Some(CardValue::Signers(signers)) => signers,
         _ => BTreeSet::new(),
@@ -20,7 +20,7 @@ pub fn revoked_signers(view: &dyn View) -> Result<BTreeSet<SignerId>, ViewFault>
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn has_revoked_signer(view: &dyn View, card: &Card) -> Result<bool, ViewFault> {
+pub fn has_revoked_signer(view: &(impl View + ?Sized), card: &Card) -> Result<bool, ViewFault> {
     card.signer
         .map_or(Ok(false), |it| Ok(revoked_signers(view)?.contains(&it)))
 }

@@ -337,7 +337,7 @@ impl Tables for MemoryView {
     fn visit_table(
         &self,
         like: &DirectoryKey,
-        visit: impl FnMut(DirectoryValue) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(DirectoryValue) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         let table = |key: &DirectoryKey| {
             let is_replaced = matches!(
@@ -356,7 +356,7 @@ impl Tables for MemoryView {
 
     fn visit_requesters(
         &self,
-        visit: impl FnMut(PersonId) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(PersonId) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         let records = self
             .changes
@@ -371,7 +371,7 @@ impl Tables for MemoryView {
 
     fn visit_move_numbers(
         &self,
-        visit: impl FnMut(u32) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(u32) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         visit_all(1..=self.last_move()?, visit)
     }

@@ -234,7 +234,6 @@ impl Changes {
 /// A view with the pending mutations of a batch on top, so that a command sees what its neighbours before it did.
 ///
 /// Any grouping of the same log into batches gives the same bytes: that is the contract with the store.
-#[derive(Debug)]
 pub struct OverlayView<'a> {
     base: &'a dyn View,
     changes: Changes,

@@ -16,7 +16,6 @@ use crate::{
 };
 
 /// Passes every read to another view, and notes the persons whose versions are read.
-#[derive(Debug)]
 pub struct Recording<'a> {
     view: &'a dyn View,
     persons: RefCell<BTreeSet<PersonId>>,

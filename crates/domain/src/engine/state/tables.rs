@@ -10,19 +10,19 @@ pub trait Tables: View {
     fn visit_table(
         &self,
         like: &DirectoryKey,
-        visit: impl FnMut(DirectoryValue) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(DirectoryValue) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
 
     /// Visits each record that has a correction request.
     fn visit_requesters(
         &self,
-        visit: impl FnMut(PersonId) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(PersonId) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
 
     /// Visits the numbers of move requests, without those that a restore has reserved.
     fn visit_move_numbers(
         &self,
-        visit: impl FnMut(u32) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(u32) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault>;
 
     /// Returns the card files in one of these states that have changed from `since` on. The result

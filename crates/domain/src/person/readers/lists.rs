@@ -195,7 +195,6 @@ pub trait RowContext {
 }
 
 /// Classifies rows against one state.
-#[derive(Debug)]
 pub struct Classifier<'a, C> {
     view: &'a dyn View,
     context: C,

@@ -14,7 +14,6 @@ use crate::{
 };
 
 /// The registry as it was true on a day.
-#[derive(Debug)]
 pub struct Past<'a> {
     /// The stored state.
     pub view: &'a dyn View,

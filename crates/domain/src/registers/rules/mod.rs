@@ -195,7 +195,7 @@ pub fn verify_registers(
             Ok(proceed())
         })?;
         for table in register.tables() {
-            view.visit_table(&table, |_| {
+            view.visit_table(&table, &mut |_| {
                 stored += 1;
                 Ok(proceed())
             })?;

@@ -16,7 +16,7 @@ impl<S: Records> Tables for StateView<S> {
     fn visit_table(
         &self,
         like: &DirectoryKey,
-        mut visit: impl FnMut(DirectoryValue) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(DirectoryValue) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         self.scan_tag(directory::key(like)[0], |_, value| {
             visit(decode_directory_value(like, value).map_err(fault)?)
@@ -25,17 +25,17 @@ impl<S: Records> Tables for StateView<S> {
 
     fn visit_requesters(
         &self,
-        mut visit: impl FnMut(PersonId) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(PersonId) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         self.scan_tag(tags::CORRECTION, |key, _| {
             let of_latest = directory::person(key).filter(|_| key.ends_with(&[0; 4]));
-            of_latest.map_or(Ok(true), &mut visit)
+            of_latest.map_or(Ok(true), &mut *visit)
         })
     }
 
     fn visit_move_numbers(
         &self,
-        mut visit: impl FnMut(u32) -> Result<bool, ViewFault>,
+        visit: &mut dyn FnMut(u32) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         let reserved = self.reserved(Series::Moves)?;
         for number in reserved

@@ -86,32 +86,9 @@ pub(crate) fn part(work: &Work<'_>, command: &Duplicate) -> Decided {
     attempts.dedup();
     for moved in attempts.into_iter().filter(|it| !it.is_empty()) {
         let needs_officer = is_used || moved.len().min(named.len()) < later.len();
-        let view = OverlayView::new(work.view);
-        let &Work {
-            envelope,
-            sent,
-            position,
-            time,
-            counters,
-            features,
-            units,
-            since,
-            ..
-        } = work;
-        let outer = Work {
-            view: &(),
-            envelope,
-            sent,
-            position,
-            time,
-            counters,
-            features,
-            units,
-            since,
-        };
         let steps = Steps {
-            outer,
-            view,
+            outer: Work { ..*work },
+            view: OverlayView::new(work.view),
             mutations: Vec::new(),
             author: None,
         };
@@ -189,19 +166,16 @@ fn flag(change: &mut Change, needs_officer: bool) {
 /// A hand-over stops following dependent events once it has taken back this many.
 const DEPENDENTS_MAX: usize = 16;
 
-/// The view is dynamic so that the rules are not compiled a second time for each store.
-type Overlay<'a> = OverlayView<'a>;
-
 /// Several changes within one command, each of which sees the earlier ones.
 struct Steps<'a> {
-    outer: Work<'a, ()>,
-    view: Overlay<'a>,
+    outer: Work<'a>,
+    view: OverlayView<'a>,
     mutations: Vec<Mutation>,
     /// The officer who first entered the event that is being entered again.
     author: Option<crate::Actor>,
 }
 
-impl<'a> Steps<'a> {
+impl Steps<'_> {
     /// `events` are versions of the kept record, newest first.
     fn hand_over(
         mut self,
@@ -319,28 +293,16 @@ impl<'a> Steps<'a> {
         }
     }
 
-    fn work<'b>(&'b self, envelope: &'b Envelope) -> Work<'b, Overlay<'a>> {
-        let Work {
-            position,
-            time,
-            counters,
-            features,
-            units,
-            ..
-        } = self.outer;
+    fn work<'b>(&'b self, envelope: &'b Envelope) -> Work<'b> {
         let since = envelope
             .command
-            .since(crate::CalendarDate::in_viet_nam(time));
+            .since(crate::CalendarDate::in_viet_nam(self.outer.time));
         Work {
             view: &self.view,
             envelope,
             sent: envelope,
-            position,
-            time,
-            counters,
-            features,
-            units,
             since,
+            ..self.outer
         }
     }
 
@@ -348,7 +310,7 @@ impl<'a> Steps<'a> {
         &mut self,
         head: &CommandHead,
         command: Command,
-        decide: impl FnOnce(&Work<'_, Overlay<'a>>) -> Result<Change, Stop>,
+        decide: impl FnOnce(&Work<'_>) -> Result<Change, Stop>,
     ) -> Result<Accepted, Stop> {
         let envelope = Envelope {
             head: head.clone(),

@@ -56,7 +56,7 @@ impl Register for Scans {
         _: Timestamp,
     ) -> Read<Option<Restriction>> {
         let mut found = Vec::new();
-        later.visit_table(&SCANS, |value| {
+        later.visit_table(&SCANS, &mut |value| {
             if let DirectoryValue::Attachment(scan) = value
                 && let Some(withdrawal) = scan.withdrawn
                 && own
@@ -80,7 +80,7 @@ impl Register for Scans {
     /// Each record lists exactly the scans that name it.
     fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let (mut named, mut listed, mut are_listed) = (0, 0, true);
-        view.visit_table(&SCANS, |value| {
+        view.visit_table(&SCANS, &mut |value| {
             let DirectoryValue::Attachment(scan) = value else {
                 return Ok(true);
             };

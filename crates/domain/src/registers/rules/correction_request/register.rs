@@ -74,7 +74,7 @@ impl Register for Corrections {
     }
 
     fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
-        view.visit_requesters(|record| {
+        view.visit_requesters(&mut |record| {
             if let Some(latest) = view.correction(record, None)? {
                 for number in 1..latest.number {
                     expect(DirectoryKey::Correction(record, Some(number)), None)?;

@@ -55,7 +55,7 @@ impl Register for ParentBars {
         since: Timestamp,
     ) -> Read<Option<Restriction>> {
         let mut found = Vec::new();
-        later.visit_table(&TABLE, |value| {
+        later.visit_table(&TABLE, &mut |value| {
             if let DirectoryValue::ParentBars(bars) = value {
                 let is_new = |it: &ParentBar| it.lifted.is_none() && it.entered.time >= since;
                 found.extend(bars.into_iter().filter(is_new));
@@ -75,7 +75,7 @@ impl Register for ParentBars {
     /// Each list is stored under its child, and names records that exist.
     fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let mut agree = true;
-        view.visit_table(&TABLE, |value| {
+        view.visit_table(&TABLE, &mut |value| {
             let DirectoryValue::ParentBars(bars) = &value else {
                 return Ok(true);
             };

@@ -122,7 +122,7 @@ impl Register for Moves {
 
     fn verify(&self, view: &dyn Tables, expect: &mut Expect<'_>) -> Read<bool> {
         let mut are_present = true;
-        view.visit_move_numbers(|number| {
+        view.visit_move_numbers(&mut |number| {
             if let Some(request) = view.move_request(number)? {
                 for (key, value) in request.index() {
                     if let DirectoryKey::OpenMove(person) = key {

@@ -102,7 +102,7 @@ pub(super) fn visit_drafts(
     mut visit: impl FnMut(DraftVersion) -> Read<bool>,
 ) -> Read<()> {
     table(None).map_or(Ok(()), |table| {
-        view.visit_table(&table, |value| match value {
+        view.visit_table(&table, &mut |value| match value {
             DirectoryValue::Draft(draft) => visit(*draft),
             _ => Ok(true),
         })
