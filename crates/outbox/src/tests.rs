@@ -1,10 +1,9 @@
 //! An outbox in front of the real rules.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::outbox::{Hold, Tracking, receipt};
 use banyan_domain::{
     Actor, ApplyContext, CalendarDate, Envelope, FeatureLevel, IdempotencyKey, MemoryView, NodeId,
-    Outcome, Position, Principal, Reason, Role, Timestamp,
+    Outcome, Position, Principal, Reason, Role, Timestamp, apply,
 };
 use banyan_wire::command::{command_from_wire, fingerprint};
 use banyan_wire::errors::Code;

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::values::limits::{BUCKET_NUMBERS, BUCKET_PAGES, PAGE_NUMBERS, PIN_TRIES_MAX};
 use banyan_domain::{
     BirthDate, LookUp, MemoryView, Mutation, OverlayView, PersonId, Pin, PinBucket, PinPage,
-    ProvinceCode, Rejection, Sex, View,
+    ProvinceCode, Rejection, Sex, View, apply,
 };
 use proptest::prelude::*;
 

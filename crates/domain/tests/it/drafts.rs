@@ -1,11 +1,10 @@
 //! PIN reservations, and the rules of drafts.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::sharing::directory::EntryId;
 use banyan_domain::sharing::drafts::{Draft, DraftKind, ReservePin};
 use banyan_domain::{
     Command, Envelope, FeatureLevel, MemoryView, OverlayView, PersonData, Sex, VersionNumber,
-    View as _,
+    View as _, apply,
 };
 
 use crate::fixtures::{commit, context, envelope, made, person, province, registrar, registration};

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     Actor, ApplyContext, AreaCode, BirthDate, CalendarDate, Command, CommandFamily, CommandHead,
     CommandName, Contact, CountryCode, Death, DeathKind, DocumentKind, DocumentNumber, Envelope,
@@ -10,7 +9,7 @@ use banyan_domain::{
     Nationalities, NodeId, Numbering, Office, Outcome, PersonData, PersonId, PersonName, PersonRef,
     Pin, PinBucket, PinPage, Place, Position, Principal, ProvinceCode, RecordDeath, RegisterBirth,
     RegisterPerson, RelatedPerson, RelationshipKind, Role, Sex, SourceDocument, Timestamp, Units,
-    UnitsOn,
+    UnitsOn, apply,
 };
 
 /// 2026-11-22 12:00 in Viet Nam.

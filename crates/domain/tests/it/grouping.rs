@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     ApplyContext, Domicile, Envelope, FeatureLevel, FindingCode, LifeStatus, MemoryView, Mutation,
     NameKey, OverlayView, PersonId, PersonVersion, Position, Sex, Timestamp, Transition, Verdict,
-    VersionNumber, View as _, expire,
+    VersionNumber, View as _, apply, expire,
 };
 use proptest::prelude::*;
 

@@ -1,8 +1,8 @@
 //! Lists that number households from 1 in each hamlet of a ward.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     FeatureLevel, FindingCode, Household, LookUp, MemoryView, Place, Relation, Sex, Text, WardCode,
+    apply,
 };
 
 use crate::fixtures::{context, made, person, province, registration};

@@ -3,14 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::values::limits::{
     KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_DROPPED_BEYOND_COMMANDS,
 };
 use banyan_domain::{
     ApplyContext, Command, CorrectPerson, Decision, DocumentNumber, Envelope, Fingerprint,
     IdempotencyKey, KeyValidity, MemoryView, Mutation, Outcome, OverlayView, PersonId, Position,
-    Principal, Rejection, Role, Sex, Text, Timestamp, VersionNumber, View as _, expire,
+    Principal, Rejection, Role, Sex, Text, Timestamp, VersionNumber, View as _, apply, expire,
 };
 use proptest::prelude::*;
 

@@ -1,8 +1,7 @@
 //! The field that a rejection names is the path of the command, the same that a fault of the request would name.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
-    Command, CorrectPerson, MemoryView, PlaceProblem, Rejection, Sex, Text, VersionNumber,
+    Command, CorrectPerson, MemoryView, PlaceProblem, Rejection, Sex, Text, VersionNumber, apply,
 };
 
 use crate::fixtures::{

@@ -1,11 +1,10 @@
 //! The policy as a table: every role, action and resource, in the area and out of it.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, authorise, decide};
 use banyan_domain::{
     Actor, AreaCode, BirthDate, Command, CommandName, CountryCode, Death, DeathKind, DistrictCode,
     DocumentKind, MemoryView, Numbering, Pin, Place, ProvinceCode, RecordDeath, Role, Sex,
-    Submitters, TemporaryStay, WardCode,
+    Submitters, TemporaryStay, WardCode, apply,
 };
 
 use crate::fixtures::{

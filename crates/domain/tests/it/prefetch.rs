@@ -1,9 +1,8 @@
 //! What is foreseen of a command is what it looks up.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     AllotPin, AreaCode, BirthDate, Cmnd, Command, Envelope, FeatureLevel, LookUp, MemoryView,
-    Numbering, PersonId, Pin, PinBucket, ProvinceCode, Role, Sex, View as _, prefetch_keys,
+    Numbering, PersonId, Pin, PinBucket, ProvinceCode, Role, Sex, View as _, apply, prefetch_keys,
 };
 
 use crate::fixtures::{actor, birth_of, context, envelope, person, province, registration, today};

@@ -53,7 +53,6 @@ mod residence;
 #[path = "story/timeline.rs"]
 mod timeline;
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     AllotPin, AnnulDeath, ApplyContext, CalendarDate, Command, CommandHead, CommandName,
     CorrectPerson, CountryCode, DocumentKind, DocumentNumber, Duplicate, DuplicateStep, EndLink,
@@ -62,7 +61,7 @@ use banyan_domain::{
     PersonId, PersonName, PersonRef, PersonVersion, Pin, PinBucket, Position, Principal,
     RecordDeath, ReestablishPin, ReformNumber, RegisterBirth, RegisterPerson, RelatedPerson,
     Relation, RelationshipKind, RevertEvent, RevertStep, Sex, SourceDocument, Text, Timestamp,
-    Transition, VersionNumber, View as _, VoidStep, WithdrawReform, expire, migrate,
+    Transition, VersionNumber, View as _, VoidStep, WithdrawReform, apply, expire, migrate,
 };
 
 use banyan_domain::legacy::migrate_to;

@@ -3,8 +3,8 @@
 //! Logs hold leases without one, which must replay, so this is not a replicated rule.
 
 use banyan_domain::cards::CardStep;
-use banyan_domain::engine::{Feature, rules as apply};
-use banyan_domain::{Command, Envelope, View as _};
+use banyan_domain::engine::Feature;
+use banyan_domain::{Command, Envelope, View as _, apply};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 

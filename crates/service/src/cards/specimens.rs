@@ -5,8 +5,8 @@
 //! files are read only for a card that is or may be a specimen.
 
 use banyan_domain::cards::{CardStep, CardView as _};
-use banyan_domain::engine::{Feature, rules as apply};
-use banyan_domain::{Command, Envelope, View as _};
+use banyan_domain::engine::Feature;
+use banyan_domain::{Command, Envelope, View as _, apply};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::iter;
 use std::sync::Arc;
 
-use banyan_domain::engine::{Feature, rules as apply};
+use banyan_domain::engine::Feature;
 use banyan_domain::{
     ApplyContext, Mutation, OverlayView, PersonData, PersonId, PersonVersion, Timestamp, View as _,
-    ViewFault, expire,
+    ViewFault, apply, expire,
 };
 use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::record::{self, EncodedData};

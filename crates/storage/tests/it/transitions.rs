@@ -1,7 +1,6 @@
 //! The rules decide alike over a state in memory and over RocksDB, down to each mutation and its place.
 
-use banyan_domain::ApplyContext;
-use banyan_domain::engine::rules as apply;
+use banyan_domain::{ApplyContext, apply};
 use banyan_storage::EntryKind;
 use proptest::prelude::*;
 

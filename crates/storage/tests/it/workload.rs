@@ -1,12 +1,11 @@
 //! A seeded log of commands of every kind, valid and not, with what the domain's reference model makes of it.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::{
     Accepted, ApplyContext, BirthDate, CalendarDate, Cmnd, Command, CommandHead, Contact,
     CountryCode, DocumentKind, DocumentNumber, Envelope, Fingerprint, Household, IdempotencyKey,
     LegalBasis, MemoryView, Nationalities, Numbering, Office, Outcome, PersonData, PersonName, Pin,
     PinBucket, Place, Position, ProvinceCode, Reform, RegisterBirth, RegisterPerson, Relation, Sex,
-    SourceDocument, Text, Timestamp, WardCode, expire,
+    SourceDocument, Text, Timestamp, WardCode, apply, expire,
 };
 use banyan_storage::{EntryKind, StateEntry};
 use banyan_wire::record::encode_data;

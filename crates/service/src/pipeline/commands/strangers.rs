@@ -3,11 +3,10 @@
 //! Whether such a command is accepted can depend on facts that the caller may not read, so it is
 //! logged as a read of those records before it is proposed.
 
-use banyan_domain::engine::rules as apply;
 use banyan_domain::law::Rule;
 use banyan_domain::{
     ApplyContext, CalendarDate, Command, Envelope, Mutation, Outcome, PersonData, PersonId,
-    PersonRef, Recording, Rejection, RelatedPerson, RelationshipKind, View as _, ViewFault,
+    PersonRef, Recording, Rejection, RelatedPerson, RelationshipKind, View as _, ViewFault, apply,
 };
 use banyan_storage::ReadView;
 

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use banyan_consensus::ProposeError;
-use banyan_domain::engine::rules as apply;
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::sharing::directory::{
     DirectoryKey, DirectoryValue, DirectoryView as _, EntryId, EntryKind,
@@ -11,7 +10,7 @@ use banyan_domain::sharing::directory::{
 use banyan_domain::{
     ApplyContext, AreaCode, CalendarDate, Command, Envelope, IdempotencyKey, KeyValidity, Mutation,
     Numbering, Outcome, PersonId, Position, Rejection, Timestamp, VersionNumber, View as _,
-    ViewFault,
+    ViewFault, apply,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
