@@ -2,8 +2,12 @@
 //!
 //! Start at [`apply`]: it takes a [`View`] of the state, the place of a command in the log and the [`Envelope`] that
 //! carries it, and gives a [`Transition`]: mutations for the store to carry out in one batch, and the [`Outcome`] to
-//! answer. [`policy`] says who may do what. Everything else are the types that a record is made of, which cannot be
-//! wrong: their constructors return every fault that they find.
+//! answer. [`law::policy`] says who may do what.
+//!
+//! Each module is a subject, and [`engine`] dispatches commands to them. A module's path gives its
+//! layer, and no layer uses a later one: [`values`]; records, whose constructors return every fault
+//! that they find; `state`, which reads a [`View`]; `rules` and [`legacy`]; and `readers`, which
+//! work outside the log.
 //!
 //! Absent on purpose: encodings (crate `wire`), storage (crate `storage`), clocks and randomness (they travel in the
 //! command).

@@ -1,4 +1,6 @@
-//! The rules of law that the registry holds links and residences to, each with its source and the time in which it is in force.
+//! The rules of law for links and residences, and the [`policy`] on who may do what.
+//!
+//! Each rule has its source and the time in which it is in force.
 //!
 //! An event is judged by the law of its day. What an office decides today must keep every rule; what a valid older or foreign paper says has happened, and
 //! enters with a finding where the law allows that at all.

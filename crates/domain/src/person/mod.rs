@@ -1,4 +1,4 @@
-//! A person's record: its fields, versions and number.
+//! A person's record: its fields, versions and number, and the lists that are matched to records.
 
 pub(crate) mod fields;
 pub(crate) mod person_ref;

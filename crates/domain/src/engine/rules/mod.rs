@@ -4,7 +4,7 @@
 //! view, the context and the envelope; it never panics on any of them; a business "no" is a [`Rejection`] inside the
 //! outcome; the only error is that the state could not be read, and then the node stops.
 //!
-//! One file a command family.
+//! This module dispatches. The rule of each command is in its subject's `rules`.
 
 pub(crate) mod change;
 mod concerned;

@@ -1,4 +1,4 @@
-//! Readings of a record that need other records or its history.
+//! A record's history, and the readings that need it or other records.
 
 pub(crate) mod past;
 pub(crate) mod reading;
