@@ -1,7 +1,8 @@
 //! banyan: the one command for operators, registrars at a terminal, importers and drills.
 //!
-//! Each noun has a file under `commands`; what they share is how they fail (`failure`), how they answer (`output`)
-//! and how they end (`exit`). `shell::schema` lists the shape of each answer.
+//! Commands are grouped by subject, under the same names as in `domain` and `service`. `shell`
+//! holds what they share: input, output, failures and exit codes. `shell::schema` lists the shape
+//! of each JSON output.
 
 mod access;
 mod cards;

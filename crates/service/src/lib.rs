@@ -1,7 +1,8 @@
 //! The registry's operations, independent of transport.
 //!
-//! [`Service::call`] is the entry point. [`operation`] holds the table of operations and
-//! [`pipeline`] the stages that they share. The other folders hold the handlers, by feature.
+//! [`Service::call`] is the entry point. [`pipeline`] holds the stages that all calls share, the
+//! dispatch to handlers and the write path. The other modules hold the handlers and jobs of one
+//! subject each, under the same names as in `domain` and `cli`.
 
 pub mod access;
 pub mod cards;
