@@ -34,35 +34,35 @@ macro_rules! operations {
             Registry {
                 /// Submits one command.
                 Submit(SubmitRequest) -> SubmitResponse
-                    = submit in commands::submit: SUBMIT, Writes, submit, audited,
+                    = submit in pipeline::commands::submit: SUBMIT, Writes, submit, audited,
                     "/commands", custom, other, "record", current;
                 /// Submits up to 1,000 commands, each with its own outcome.
                 SubmitBatch(SubmitBatchRequest) -> SubmitBatchResponse
-                    = submit_batch in commands::submit: OFFICES, Writes, batch, audited,
+                    = submit_batch in pipeline::commands::submit: OFFICES, Writes, batch, audited,
                     "/commands/batch", custom, other, "record", current;
                 /// Returns one person by number.
                 GetPerson(GetPersonRequest) -> GetPersonResponse
-                    = get_person in persons::lookup: READ_RECORD, Reads, read, personal,
+                    = get_person in person::lookup: READ_RECORD, Reads, read, personal,
                     "/persons/get", custom, other, "record", any;
                 /// Returns up to 1,000 persons by PIN.
                 GetPersons(GetPersonsRequest) -> GetPersonsResponse
-                    = get_persons in persons::batch_get: READ_PERSON, Reads, read, personal,
+                    = get_persons in person::batch_get: READ_PERSON, Reads, read, personal,
                     "/persons/batch-get", custom, other, "record", any;
                 /// Counts an office's work queues, and lists one of them.
                 ListWork(ListWorkRequest) -> ListWorkResponse
-                    = list_work in work: OFFICES, Reads, read, personal,
+                    = list_work in registers::work: OFFICES, Reads, read, personal,
                     "/queues/list", unary, other, "record", any;
                 /// Finds persons by number, name and birth date.
                 FindPersons(FindPersonsRequest) -> FindPersonsResponse
-                    = find_persons in persons::find: FIND_PERSONS, Reads, read, personal,
+                    = find_persons in person::find: FIND_PERSONS, Reads, read, personal,
                     "/persons/find", stream, pin, "record", any;
                 /// Returns the versions of a person's record, oldest first.
                 GetHistory(GetHistoryRequest) -> GetHistoryResponse
-                    = get_history in persons::lookup: READ_HISTORY, Reads, read, personal,
+                    = get_history in person::lookup: READ_HISTORY, Reads, read, personal,
                     "/persons/history", custom, pin, "history", any;
                 /// Lists the persons of an area or a household, paginated.
                 ScanPersons(ScanPersonsRequest) -> ScanPersonsResponse
-                    = scan_persons in persons::scan: SCAN_PERSONS, Reads, local, personal,
+                    = scan_persons in person::scan: SCAN_PERSONS, Reads, local, personal,
                     "/persons/scan", custom, other, "record", any;
                 /// Returns where a person lives, since when and with whom.
                 GetResidence(GetResidenceRequest) -> GetResidenceResponse
@@ -86,7 +86,7 @@ macro_rules! operations {
                     "/units/reforms", unary, other, nothing, any;
                 /// Lists the imports that offices in the caller's area made, newest first.
                 ListImports(ListImportsRequest) -> ListImportsResponse
-                    = list_imports in persons::imports: OFFICES, Reads, read, public,
+                    = list_imports in mistakes::imports: OFFICES, Reads, read, public,
                     "/imports/list", unary, other, nothing, any;
                 /// Lists the commands that this node has queued, paginated.
                 ListOutbox(ListOutboxRequest) -> ListOutboxResponse
@@ -130,11 +130,11 @@ macro_rules! operations {
             Confirmations {
                 /// Issues a signed residence confirmation.
                 IssueConfirmation(IssueConfirmationRequest) -> IssueConfirmationResponse
-                    = issue_confirmation in confirmation::issue: READ_RECORD, Reads, read, personal,
+                    = issue_confirmation in documents::confirmation::issue: READ_RECORD, Reads, read, personal,
                     "/confirmations/issue", unary, other, "residence", current;
                 /// Checks the code of a residence confirmation.
                 VerifyConfirmation(VerifyConfirmationRequest) -> VerifyConfirmationResponse
-                    = verify_confirmation in confirmation::verify: FIND_PERSONS, Reads, read, personal,
+                    = verify_confirmation in documents::confirmation::verify: FIND_PERSONS, Reads, read, personal,
                     "/confirmations/verify", unary, other, "residence", vouches;
             }
             ClusterOverview {
@@ -188,99 +188,99 @@ macro_rules! operations {
                     "/cards/images/collect", unary, other, nothing, current;
                 /// Lists the files with open biometric findings, or one person's findings. Centre only.
                 ListBiometricReviews(ListBiometricReviewsRequest) -> ListBiometricReviewsResponse
-                    = list_biometric_reviews in biometrics::reviews: OFFICES, Reads, read, personal,
+                    = list_biometric_reviews in cards::biometrics::reviews: OFFICES, Reads, read, personal,
                     "/biometrics/reviews", unary, pin, "cards", any;
                 /// Compares live fingers with a produced card's capture and records the result.
                 VerifyCardHolder(VerifyCardHolderRequest) -> VerifyCardHolderResponse
-                    = verify_card_holder in biometrics::holder: OFFICES, Writes, leader, audited,
+                    = verify_card_holder in cards::biometrics::holder: OFFICES, Writes, leader, audited,
                     "/cards/verify-holder", unary, other, nothing, current;
                 /// Reports the state of the matcher and the number of files that wait.
                 GetMatchingStatus(GetMatchingStatusRequest) -> GetMatchingStatusResponse
-                    = get_matching_status in biometrics::status: MATCHING_STATUS, Reads, leader, public,
+                    = get_matching_status in cards::biometrics::status: MATCHING_STATUS, Reads, leader, public,
                     "/biometrics/status", unary, other, nothing, current;
             }
             Directory {
                 /// Returns the caller as the node sees it.
                 WhoAmI(WhoAmIRequest) -> WhoAmIResponse
-                    = who_am_i in directory::lookup: READ_UNITS, Reads, local, own,
+                    = who_am_i in sharing::directory::lookup: READ_UNITS, Reads, local, own,
                     "/whoami", stream, other, nothing, any;
                 /// Lists directory entries of one kind, or the versions of one entry.
                 ListDirectory(ListDirectoryRequest) -> ListDirectoryResponse
-                    = list_directory in directory::lookup: AUDIT, Reads, read, public,
+                    = list_directory in sharing::directory::lookup: AUDIT, Reads, read, public,
                     "/directory/list", stream, other, nothing, any;
                 /// Returns or verifies the fields that a purpose allows.
                 QueryPerson(QueryPersonRequest) -> QueryPersonResponse
-                    = query_person in directory::query: QUERY_PERSON, Reads, read, personal,
+                    = query_person in sharing::directory::query: QUERY_PERSON, Reads, read, personal,
                     "/persons/query", stream, pin, varies, vouches;
                 /// Reports whether fingerprints are a person's.
                 VerifyBiometrics(VerifyBiometricsRequest) -> VerifyBiometricsResponse
-                    = verify_biometrics in identification::verify: QUERY_PERSON, Reads, leader, personal,
+                    = verify_biometrics in cards::identification::verify: QUERY_PERSON, Reads, leader, personal,
                     "/biometrics/verify", unary, pin, varies, current;
                 /// Approves one search. If no response arrives, repeat the call with the same key.
                 ApproveIdentification(ApproveIdentificationRequest) -> ApproveIdentificationResponse
-                    = approve_identification in identification::search: QUERY_PERSON, Writes, leader, personal,
+                    = approve_identification in cards::identification::search: QUERY_PERSON, Writes, leader, personal,
                     "/biometrics/approve", unary, other, varies, current;
                 /// Runs an approved search. If the response is lost, the search needs a new approval.
                 Identify(IdentifyRequest) -> IdentifyResponse
-                    = identify in identification::search: QUERY_PERSON, Reads, leader, personal,
+                    = identify in cards::identification::search: QUERY_PERSON, Reads, leader, personal,
                     "/biometrics/identify", slow, other, varies, current;
                 /// Lists a person's correction requests, or the open ones in the caller's area.
                 ListCorrections(ListCorrectionsRequest) -> ListCorrectionsResponse
-                    = list_corrections in directory::corrections: READ_RECORD, Reads, read, personal,
+                    = list_corrections in sharing::directory::corrections: READ_RECORD, Reads, read, personal,
                     "/corrections/list", stream, other, "corrections", any;
             }
             Attachments {
                 /// Validates a scan and stores it, encrypted, at two sites. Safe to repeat.
                 PutAttachment(PutAttachmentRequest) -> PutAttachmentResponse
-                    = put_attachment in attachments::upload: OFFICES, Reads, leader, public,
+                    = put_attachment in registers::attachments::upload: OFFICES, Reads, leader, public,
                     "/attachments/put", slow, other, nothing, current;
                 /// Lists the scans of a person's events, including those of merged records.
                 ListAttachments(ListAttachmentsRequest) -> ListAttachmentsResponse
-                    = list_attachments in attachments::read: OFFICES, Reads, read, personal,
+                    = list_attachments in registers::attachments::read: OFFICES, Reads, read, personal,
                     "/attachments/list", unary, pin, "attachments", any;
                 /// Returns one scan as it was uploaded.
                 GetAttachment(GetAttachmentRequest) -> GetAttachmentResponse
-                    = get_attachment in attachments::read: OFFICES, Reads, leader, personal,
+                    = get_attachment in registers::attachments::read: OFFICES, Reads, leader, personal,
                     "/attachments/get", slow, pin, "scan", current;
             }
             Drafts {
                 /// Lists the drafts that other systems keep in the registry.
                 ListDrafts(ListDraftsRequest) -> ListDraftsResponse
-                    = list_drafts in drafts: OFFICES, Reads, read, personal,
+                    = list_drafts in sharing::drafts: OFFICES, Reads, read, personal,
                     "/drafts/list", unary, other, "drafts", any;
             }
             Feed {
                 /// Returns the events after a cursor that a purpose allows.
                 ReadEvents(ReadEventsRequest) -> ReadEventsResponse
-                    = read_events in feed::events: QUERY_PERSON, Reads, read, personal,
+                    = read_events in sharing::feed::events: QUERY_PERSON, Reads, read, personal,
                     "/events/read", unary, other, varies, vouches;
                 /// Lists subscriptions with their backlog.
                 ListSubscriptions(ListSubscriptionsRequest) -> ListSubscriptionsResponse
-                    = list_subscriptions in feed::status: SUBSCRIPTIONS, Reads, leader, public,
+                    = list_subscriptions in sharing::feed::status: SUBSCRIPTIONS, Reads, leader, public,
                     "/subscriptions/list", unary, other, nothing, current;
                 /// Changes a subscription. If no response arrives, repeat the call.
                 ChangeSubscription(ChangeSubscriptionRequest) -> ChangeSubscriptionResponse
-                    = change_subscription in feed::subscriptions: SUBSCRIPTIONS, Writes, leader, public,
+                    = change_subscription in sharing::feed::subscriptions: SUBSCRIPTIONS, Writes, leader, public,
                     "/subscriptions/change", unary, other, nothing, current;
                 /// Changes a topic. If no response arrives, repeat the call.
                 ChangeTopic(ChangeTopicRequest) -> ChangeTopicResponse
-                    = change_topic in feed::topics: QUERY_PERSON, Writes, leader, public,
+                    = change_topic in sharing::feed::topics: QUERY_PERSON, Writes, leader, public,
                     "/topics/change", unary, other, nothing, current;
                 /// Adds persons to a purpose's list of customers, or removes them. Safe to repeat.
                 ChangeCustomers(ChangeCustomersRequest) -> ChangeCustomersResponse
-                    = change_customers in feed::customers: QUERY_PERSON, Writes, leader, personal,
+                    = change_customers in sharing::feed::customers: QUERY_PERSON, Writes, leader, personal,
                     "/customers/change", unary, other, varies, current;
                 /// Lists a purpose's customers, paginated.
                 ListCustomers(ListCustomersRequest) -> ListCustomersResponse
-                    = list_customers in feed::listings: SUBSCRIPTIONS, Reads, leader, personal,
+                    = list_customers in sharing::feed::listings: SUBSCRIPTIONS, Reads, leader, personal,
                     "/customers/list", unary, other, "pin", current;
                 /// Lists the organisations that have a person among their customers.
                 ListFollowers(ListFollowersRequest) -> ListFollowersResponse
-                    = list_followers in feed::followers: READ_ACCESS_LOG, Reads, read, personal,
+                    = list_followers in sharing::feed::followers: READ_ACCESS_LOG, Reads, read, personal,
                     "/followers/list", unary, pin, "followers", any;
                 /// Ends the calling citizen's listing, or allows a new one. Safe to repeat.
                 ChangeFollower(ChangeFollowerRequest) -> ChangeFollowerResponse
-                    = change_follower in feed::followers: CITIZENS, Writes, leader, public,
+                    = change_follower in sharing::feed::followers: CITIZENS, Writes, leader, public,
                     "/followers/change", unary, other, nothing, current;
             }
             Statistics {
@@ -325,7 +325,7 @@ macro_rules! operations {
             }
             ClusterBackup {
                 RunBackup(RunBackupRequest) -> RunBackupResponse
-                    = run_backup in backup: ADMINISTER, Reads;
+                    = run_backup in cluster::backup: ADMINISTER, Reads;
             }
             ClusterKeys {
                 GetKeys(GetKeysRequest) -> KeyStatus
@@ -335,9 +335,9 @@ macro_rules! operations {
             }
             ClusterJobs {
                 ListJobs(ListJobsRequest) -> ListJobsResponse
-                    = list_jobs in jobs::board: ADMINISTER, Reads;
+                    = list_jobs in cluster::jobs::board: ADMINISTER, Reads;
                 RunJob(RunJobRequest) -> RunJobResponse
-                    = run_job in jobs::board: ADMINISTER, Reads;
+                    = run_job in cluster::jobs::board: ADMINISTER, Reads;
             }
             ClusterUpgrade {
                 UpgradeStatus(UpgradeStatusRequest) -> UpgradeStatusResponse

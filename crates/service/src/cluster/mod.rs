@@ -1,7 +1,7 @@
 //! Cluster administration. No operation here reads personal data.
 
 pub(crate) mod admin;
-mod backup;
+pub(crate) mod backup;
 mod drill_reports;
 pub(crate) mod drills;
 pub mod health;

@@ -2,4 +2,4 @@
 
 pub(crate) mod amendments;
 mod deletions;
-mod imports;
+pub(crate) mod imports;

@@ -1,4 +1,4 @@
 //! What is kept beside a person's record: scans and open work.
 
-mod attachments;
-mod work;
+pub(crate) mod attachments;
+pub(crate) mod work;
