@@ -1,10 +1,12 @@
 //! Compiles the proto files with protox, so that no `protoc` is needed, and keeps their descriptors for reflection.
 
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
 use heck::{ToSnakeCase as _, ToUpperCamelCase as _};
-use prost_types::DescriptorProto;
+use prost_build::{Service, ServiceGenerator};
+use prost_types::{DescriptorProto, FileDescriptorSet};
 
 /// Every file that this crate compiles, relative to the proto folder.
 const FILES: &[&str] = &[
@@ -84,6 +86,51 @@ const WITH_DEBUG: &[&str] = &[
     "internal.v1.MemberSite",
 ];
 
+/// Messages that are mostly bytes, and are encoded straight into the transport's buffer.
+const BULK: &[&str] = &[
+    "v1.GetAttachmentResponse",
+    "v1.GetCardImagesResponse",
+    "internal.v1.AppendRequest",
+    "internal.v1.ShipRequest",
+    "internal.v1.SnapshotFrame",
+];
+
+/// The public services that tests call through a generated client.
+const WITH_CLIENT: &[&str] = &[
+    "AccessLog",
+    "Cards",
+    "ClusterAdmin",
+    "ClusterBackup",
+    "ClusterJobs",
+    "ClusterOverview",
+    "Confirmations",
+    "Directory",
+    "Documents",
+    "Drafts",
+    "Feed",
+    "Registry",
+];
+
+/// The public services that tests mock with a generated server.
+const WITH_SERVER: &[&str] = &["ClusterAdmin", "Registry"];
+
+/// Generates the stubs that are used. Only peers and tests use any: the node's edge and the client
+/// follow the operation table.
+struct Stubs;
+
+impl ServiceGenerator for Stubs {
+    fn generate(&mut self, service: Service, out: &mut String) {
+        let is_internal = service.package != "banyan.v1";
+        let name = service.proto_name.as_str();
+        let mut generator = tonic_prost_build::configure()
+            .codec_path("crate::codec::MessageCodec")
+            .build_client(is_internal || WITH_CLIENT.contains(&name))
+            .build_server(is_internal || WITH_SERVER.contains(&name))
+            .service_generator();
+        generator.generate(service, out);
+    }
+}
+
 #[expect(
     clippy::disallowed_methods,
     reason = "cargo speaks to build scripts through the environment"
@@ -119,10 +166,15 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
     }
     std::fs::write(out.join("redacted.rs"), redacted)?;
+    std::fs::write(
+        out.join("compiled.rs"),
+        compiled(&compiler.file_descriptor_set()),
+    )?;
 
     // The codec of the services asks for the name of a message, to find its descriptor.
     let mut config = tonic_prost_build::Config::new();
     config.enable_type_names();
+    config.service_generator(Box::new(Stubs));
     for name in [
         "Cause",
         "DirectoryEntry",
@@ -146,7 +198,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         config.type_attribute(format!(".banyan.v1.{name}"), derive);
     }
     tonic_prost_build::configure()
-        .codec_path("crate::bounded::BoundedCodec")
+        // Otherwise tonic replaces `Stubs`.
+        .build_client(false)
+        .build_server(false)
         .bytes(".")
         // A form is some 2.5 KiB as a struct. Without the box every element of a batch would be, an empty one too.
         .boxed(".banyan.v1.PersonVersion.entered").boxed(".banyan.internal.v1.StoredEntered.words").boxed(".banyan.v1.Command.kind")
@@ -168,6 +222,28 @@ fn main() -> Result<(), Box<dyn Error>> {
         .emit_rerun_if_changed(false)
         .compile_fds_with_config(compiler.file_descriptor_set(), config)?;
     Ok(())
+}
+
+/// Implements `Compiled` and `Outgoing` for the requests and responses of all services.
+fn compiled(set: &FileDescriptorSet) -> String {
+    let services = set.file.iter().flat_map(|file| &file.service);
+    let names: BTreeSet<&str> = services
+        .flat_map(|service| &service.method)
+        .flat_map(|method| [method.input_type(), method.output_type()])
+        .filter_map(|name| name.strip_prefix(".banyan."))
+        .collect();
+    let mut out = String::new();
+    for name in names {
+        let (package, message) = name.rsplit_once('.').unwrap_or_default();
+        let (module, message) = (package.replace('.', "_"), message.to_upper_camel_case());
+        let outgoing = if BULK.contains(&name) {
+            "outgoing_in_place"
+        } else {
+            "outgoing"
+        };
+        out += &format!("compiled!({module}::{message});\n{outgoing}!({module}::{message});\n");
+    }
+    out
 }
 
 /// Writes a redacted `Debug` for a message in `module`, and for the types nested in it.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use banyan_wire::compiled::Compiled;
 use banyan_wire::v1;
-use prost::Message;
 
 use crate::client::{Client, distinct};
 use crate::erased::{Call, IfLost, send, typed};
@@ -362,7 +362,7 @@ async fn change<R: Administration>(
 
 /// The request of an operation in the table's `administration` part.
 trait Administration {
-    type Response: Message + Default;
+    type Response: Compiled;
 
     fn to_call(&self) -> Call;
 }
@@ -378,7 +378,7 @@ macro_rules! implement {
             fn to_call(&self) -> Call {
                 Call {
                     path: concat!("/banyan.v1.", stringify!($service), "/", stringify!($name)),
-                    message: self.encode_to_vec().into(),
+                    message: self.encoded().into(),
                     streamed: None,
                 }
             }

@@ -3,15 +3,13 @@
 //! A response with room for a person takes 2.7 kB, and would be copied at each of a dozen layers
 //! between the decoder and the caller.
 
-use std::marker::PhantomData;
-
-use banyan_wire::bounded::BoundedCodec;
+use banyan_wire::codec::{MessageCodec, undecodable};
+use banyan_wire::compiled::{Compiled, Reader};
 use banyan_wire::v1;
 use futures::Stream;
-use prost::Message;
-use prost::bytes::Buf as _;
+use prost::bytes::Bytes;
 use tonic::client::Grpc;
-use tonic::codec::{Codec, DecodeBuf, Decoder};
+use tonic::codec::BufferSettings;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status, Streaming};
 
@@ -25,7 +23,7 @@ pub(crate) async fn get_person(
     let path = PathAndQuery::from_static("/banyan.v1.Registry/GetPerson");
     let mut client = ready(channel).await?;
     Ok(client
-        .unary(request, path, Boxed(PhantomData))
+        .unary(request, path, codec::<_, v1::GetPersonResponse>())
         .await?
         .into_inner())
 }
@@ -37,7 +35,7 @@ pub(crate) async fn calls(
     let path = PathAndQuery::from_static("/banyan.v1.Registry/Calls");
     let mut client = ready(channel).await?;
     Ok(client
-        .streaming(Request::new(calls), path, Boxed(PhantomData))
+        .streaming(Request::new(calls), path, codec::<_, v1::CallAnswer>())
         .await?
         .into_inner())
 }
@@ -51,36 +49,12 @@ pub(crate) async fn ready(channel: Channel) -> Result<Grpc<Channel>, Status> {
     Ok(client)
 }
 
-struct Boxed<T, U>(PhantomData<(T, U)>);
-
-impl<T: Message + 'static, U: Message + Default + 'static> Codec for Boxed<T, U> {
-    type Encode = T;
-    type Decode = Box<U>;
-    type Encoder = <BoundedCodec<T, ()> as Codec>::Encoder;
-    type Decoder = Self;
-
-    fn encoder(&mut self) -> Self::Encoder {
-        BoundedCodec::<T, ()>::default().encoder()
-    }
-
-    fn decoder(&mut self) -> Self {
-        Self(PhantomData)
-    }
+fn codec<T, U: Compiled>() -> MessageCodec<T, Box<U>> {
+    MessageCodec::new(decode::<U>, BufferSettings::default())
 }
 
-impl<T, U: Message + Default> Decoder for Boxed<T, U> {
-    type Item = Box<U>;
-    type Error = Status;
-
-    fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Box<U>>, Status> {
-        // prost reads a slice faster than tonic's buffer.
-        let (bytes, mut message) = (
-            buffer.copy_to_bytes(buffer.remaining()),
-            Box::<U>::default(),
-        );
-        message
-            .merge(&bytes[..])
-            .map_err(|error| Status::internal(error.to_string()))?;
-        Ok(Some(message))
-    }
+fn decode<U: Compiled>(bytes: Bytes) -> Result<Box<U>, Status> {
+    let mut message = Box::<U>::default();
+    U::merge_from(&mut message, Reader::copying(&bytes)).map_err(undecodable)?;
+    Ok(message)
 }

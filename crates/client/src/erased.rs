@@ -1,13 +1,13 @@
 //! Calls without their message types, so that all operations share one compiled retry loop.
 
+use banyan_wire::codec::undecodable;
+use banyan_wire::compiled::{Compiled, Reader};
 use banyan_wire::v1::CallAnswer;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use futures::future::BoxFuture;
-use prost::Message;
-use prost::bytes::{Buf as _, BufMut as _, Bytes};
+use prost::bytes::Bytes;
 use tonic::Status;
-use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
 use crate::classify::Trouble;
 use crate::client::change_error;
@@ -56,7 +56,7 @@ pub(crate) fn send(
 }
 
 /// Gives a response its type. One that cannot be read counts as lost.
-pub(crate) fn typed<T: Message + Default>(
+pub(crate) fn typed<T: Compiled>(
     read: Read<Reply>,
     of_stream: fn(Answer) -> Option<T>,
     if_lost: IfLost,
@@ -75,43 +75,6 @@ pub(crate) fn typed<T: Message + Default>(
     }
 }
 
-pub(crate) fn decode<T: Message + Default>(bytes: Bytes) -> Result<T, Status> {
-    T::decode(bytes).map_err(|error| Status::internal(error.to_string()))
-}
-
-/// Passes encoded messages through.
-pub(crate) struct BytesCodec;
-
-impl Codec for BytesCodec {
-    type Encode = Bytes;
-    type Decode = Bytes;
-    type Encoder = Self;
-    type Decoder = Self;
-
-    fn encoder(&mut self) -> Self {
-        Self
-    }
-
-    fn decoder(&mut self) -> Self {
-        Self
-    }
-}
-
-impl Encoder for BytesCodec {
-    type Item = Bytes;
-    type Error = Status;
-
-    fn encode(&mut self, message: Bytes, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        buffer.put_slice(&message);
-        Ok(())
-    }
-}
-
-impl Decoder for BytesCodec {
-    type Item = Bytes;
-    type Error = Status;
-
-    fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
-        Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
-    }
+pub(crate) fn decode<T: Compiled>(bytes: Bytes) -> Result<T, Status> {
+    T::decoded(Reader::sharing(&bytes)).map_err(undecodable)
 }

@@ -3,18 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banyan_wire::codec::MessageCodec;
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::{transfers, v1};
 use futures::future::BoxFuture;
 use prost::bytes::Bytes;
+use tonic::codec::BufferSettings;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status};
 
 use crate::boxed;
 use crate::channels::Channel;
-use crate::erased::{BytesCodec, Call, Reply, decode};
+use crate::erased::{Call, Reply, decode};
 use crate::streams::CallStream;
 
 /// Answers larger than this are refused by the client. A history of 1000 versions fits.
@@ -54,7 +56,7 @@ impl Link {
         request: R,
         time: Duration,
     ) -> Result<R::Response, Status> {
-        let message = Bytes::from(request.encode_to_vec());
+        let message = Bytes::from(request.encoded());
         decode(self.exchange(R::PATH, message, time).await?)
     }
 
@@ -86,7 +88,8 @@ impl Link {
         let (channel, path) = (self.channel(), PathAndQuery::from_static(path));
         Box::pin(async move {
             let mut client = boxed::ready(channel).await?;
-            Ok(client.unary(request, path, BytesCodec).await?.into_inner())
+            let codec = MessageCodec::<Bytes, Bytes>::new(Ok, BufferSettings::default());
+            Ok(client.unary(request, path, codec).await?.into_inner())
         })
     }
 

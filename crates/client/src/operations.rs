@@ -63,7 +63,7 @@ impl Client {
     ) -> BoxFuture<'a, Result<Read<R::Response>, CallError>> {
         let call = Call {
             path: R::PATH,
-            message: Bytes::from(request.encode_to_vec()),
+            message: Bytes::from(request.encoded()),
             streamed: (sending == Sending::Stream).then(|| request.into_method()),
         };
         self.route(endpoint, call, at_leader, sending)

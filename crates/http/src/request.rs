@@ -8,6 +8,7 @@ use std::fmt::{self, Write as _};
 use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_service::{MESSAGE_BYTES_MAX, UPLOAD_BYTES_MAX};
 use banyan_wire::bounded::{ELEMENTS_MAX, PARTS_MAX};
+use banyan_wire::compiled::{Compiled, Reader};
 use banyan_wire::errors::Code;
 use banyan_wire::relation::other_words;
 use banyan_wire::text;
@@ -17,7 +18,7 @@ use banyan_wire::v1::{
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::encoding::{bytes, uint64};
-use prost::{Message, Name};
+use prost::{Message as _, Name as _};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::messages::{Field, Kind, MESSAGES};
@@ -25,7 +26,7 @@ use crate::messages::{Field, Kind, MESSAGES};
 /// No word, code or number is longer, so longer text is not normalised.
 const TYPED_BYTES_MAX: usize = 128;
 
-pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, ErrorDetail> {
+pub(crate) fn parse<M: Compiled>(json: &[u8]) -> Result<M, ErrorDetail> {
     let (mut state, mut encoded) = (State::default(), Vec::new());
     state.has_rows = M::NAME == ChangeCustomersRequest::NAME;
     let mut reader = serde_json::Deserializer::from_slice(json);
@@ -58,7 +59,7 @@ pub(crate) fn parse<M: Message + Name + Default>(json: &[u8]) -> Result<M, Error
             format!("the decoded request exceeds {bytes_max} bytes"),
         ));
     }
-    M::decode(&*encoded)
+    M::decoded(Reader::copying(&encoded))
         .map_err(|_| ErrorDetail::new(Code::NodeFault, "the translated request does not decode"))
 }
 

@@ -14,10 +14,10 @@ use banyan_node::config::NodeConfig;
 use banyan_node::node::{Added, Loading};
 use banyan_node::program::{self, exit};
 use banyan_wire::LOAD_FRAME_BYTES_MAX;
+use banyan_wire::compiled::{Compiled as _, Reader};
 use banyan_wire::v1::SubmitBatchRequest;
 use bytes::{Bytes, BytesMut};
 use clap::Args;
-use prost::Message as _;
 use tokio_util::codec::{Decoder as _, Encoder as _, LengthDelimitedCodec};
 
 /// Batches that are applied and not answered.
@@ -77,7 +77,7 @@ fn load(loading: &mut Loading) -> anyhow::Result<()> {
             if frame.is_empty() {
                 return Ok(());
             }
-            let request = SubmitBatchRequest::decode(frame.freeze());
+            let request = SubmitBatchRequest::decoded(Reader::sharing(&frame.freeze()));
             let request = request.context("a batch cannot be read")?;
             added.send(loading.add(&request)?)?;
         }
@@ -92,7 +92,7 @@ fn answer_all(added: &Receiver<Added>) -> anyhow::Result<()> {
         let response = batch
             .settled()
             .context("the population cannot be applied")?;
-        answer(&mut out, response.encode_to_vec().into())?;
+        answer(&mut out, response.encoded().into())?;
     }
     Ok(())
 }

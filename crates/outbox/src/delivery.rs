@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::Timestamp;
+use banyan_wire::compiled::Compiled as _;
 use banyan_wire::internal_v1::{VouchReply, VouchRequest};
 use banyan_wire::v1::{OutboxReason, OutboxState};
-use prost::Message as _;
 
 use crate::{Error, Item, Outbox, Store, vouch};
 
@@ -60,7 +60,7 @@ impl<S: Store> Outbox<S> {
                 continue;
             }
             let item = self.load(sequence)?;
-            bytes += item.stored.encoded_len();
+            bytes += item.stored.encoded_size();
             items.push(item);
         }
         if items.is_empty() {

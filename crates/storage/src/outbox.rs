@@ -13,8 +13,8 @@ use std::{fmt, io};
 
 use banyan_domain::FeatureLevel;
 use banyan_io::durable;
+use banyan_wire::compiled::{Compiled, Reader};
 use banyan_wire::record::outbox::{OutboxState, StoredOutboxItem};
-use prost::Message;
 use rocksdb::{
     DB, DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, Options, WriteBatch, WriteOptions,
 };
@@ -253,7 +253,7 @@ fn writes(db: &DB) -> Result<u64, Fault> {
     Ok(value(db, WRITES)?.unwrap_or(0))
 }
 
-fn value<T: Message + Default>(db: &DB, sequence: u64) -> Result<Option<T>, Fault> {
+fn value<T: Compiled>(db: &DB, sequence: u64) -> Result<Option<T>, Fault> {
     let key = key(sequence);
     let sealed = db.get_pinned(&key).map_err(failed("read"))?;
     sealed.map(|it| decode(&key, &it)).transpose()
@@ -263,14 +263,14 @@ fn key(sequence: u64) -> Vec<u8> {
     [STORE.as_bytes(), &sequence.to_be_bytes()].concat()
 }
 
-fn store_in(batch: &mut WriteBatch, sequence: u64, value: &impl Message) {
+fn store_in(batch: &mut WriteBatch, sequence: u64, value: &impl Compiled) {
     let key = key(sequence);
-    batch.put(&key, codec::seal(KIND, &key, &value.encode_to_vec()));
+    batch.put(&key, codec::seal(KIND, &key, &value.encoded()));
 }
 
-fn decode<T: Message + Default>(key: &[u8], sealed: &[u8]) -> Result<T, Fault> {
+fn decode<T: Compiled>(key: &[u8], sealed: &[u8]) -> Result<T, Fault> {
     let plain = codec::open(KIND, key, sealed).ok();
-    let value = plain.and_then(|it| T::decode(it).ok());
+    let value = plain.and_then(|it| T::decoded(Reader::copying(it)).ok());
     value.ok_or_else(|| Fault::damage(STORE, "an item is damaged"))
 }
 

@@ -1,4 +1,4 @@
-//! The codec of the public services: it bounds what a request may grow to before a byte of it is decoded.
+//! Bounds what a request may grow to before a byte of it is decoded.
 //!
 //! An empty element of a repeated field is two bytes on the wire and a whole struct in memory, so that a message within the
 //! bound on bytes may decode to a thousand times its size. So a request of more than [`WALKED_FROM_BYTES`] is first walked over
@@ -9,19 +9,18 @@
 //! after it has decoded the inner ones, so that a wrong length would hide parts from the walk and not from prost.
 
 use std::collections::BTreeMap;
-use std::marker::PhantomData;
 use std::sync::LazyLock;
 
 use banyan_domain::values::limits::{BATCH_COMMANDS_MAX, HOUSEHOLD_MEMBERS_MAX};
-use bytes::Buf;
+use bytes::Buf as _;
 use prost::encoding::{WireType, decode_key, decode_varint};
-use prost::{Message, Name};
+use prost::{Message as _, Name};
 use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorSet};
 use tonic::Status;
-use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder};
-use tonic_prost::{ProstCodec, ProstDecoder, ProstEncoder};
 
+use crate::codec::undecodable;
+use crate::compiled::{Compiled, Reader};
 use crate::errors::{self, Code};
 use crate::generated::FILE_DESCRIPTOR_SET;
 
@@ -60,54 +59,15 @@ static SHAPES: LazyLock<Shapes> = LazyLock::new(|| {
     Shapes::of(&set.expect("the build script has written descriptors that decode"))
 });
 
-/// `tonic_prost`'s codec behind the bounds of this module.
-#[derive(Debug, Clone)]
-pub struct BoundedCodec<T, U>(PhantomData<(T, U)>);
-
-impl<T, U> Default for BoundedCodec<T, U> {
-    fn default() -> Self {
-        Self(PhantomData)
+/// Decodes a message, unless it is a request that exceeds the bounds.
+///
+/// # Errors
+/// The status of [`check`] or of [`undecodable`].
+pub fn decode<U: Compiled>(reader: Reader<'_>) -> Result<U, Status> {
+    if reader.remaining() > WALKED_FROM_BYTES {
+        check::<U>(reader.chunk())?;
     }
-}
-
-impl<T, U> Codec for BoundedCodec<T, U>
-where
-    T: Message + Send + 'static,
-    U: Message + Default + Name + Send + 'static,
-{
-    type Encode = T;
-    type Decode = U;
-    type Encoder = ProstEncoder<T>;
-    type Decoder = BoundedDecoder<U>;
-
-    fn encoder(&mut self) -> Self::Encoder {
-        ProstCodec::<T, U>::default().encoder()
-    }
-
-    fn decoder(&mut self) -> Self::Decoder {
-        BoundedDecoder(ProstDecoder::default())
-    }
-}
-
-/// `tonic_prost`'s decoder behind the bounds of this module.
-#[derive(Debug, Clone)]
-pub struct BoundedDecoder<U>(ProstDecoder<U>);
-
-impl<U: Message + Default + Name> Decoder for BoundedDecoder<U> {
-    type Item = U;
-    type Error = Status;
-
-    fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<U>, Status> {
-        // tonic gathers a message in one piece before it asks for it to be decoded.
-        if buffer.remaining() > WALKED_FROM_BYTES {
-            check::<U>(buffer.chunk())?;
-        }
-        self.0.decode(buffer)
-    }
-
-    fn buffer_settings(&self) -> BufferSettings {
-        self.0.buffer_settings()
-    }
+    U::decoded(reader).map_err(undecodable)
 }
 
 /// Refuses the bytes of a request that would decode to more than the bounds allow. Messages that are no requests pass.
@@ -115,7 +75,11 @@ impl<U: Message + Default + Name> Decoder for BoundedDecoder<U> {
 /// # Errors
 /// A status with BNY-0103, BNY-0104 or BNY-0101.
 pub fn check<U: Name>(bytes: &[u8]) -> Result<(), Status> {
-    let Some(request) = SHAPES.requests.get(&U::full_name()) else {
+    check_named(&U::full_name(), bytes)
+}
+
+fn check_named(name: &str, bytes: &[u8]) -> Result<(), Status> {
+    let Some(request) = SHAPES.requests.get(name) else {
         return Ok(());
     };
     Walk::over(&SHAPES, *request, bytes).map_err(|refusal| refusal.status())

@@ -1,4 +1,4 @@
-//! The code that the build script makes from the proto files, and the redacted `Debug` of messages.
+//! The code that the build script makes from the proto files, and traits of its messages.
 #![allow(
     missing_docs,
     unreachable_pub,
@@ -8,6 +8,13 @@
 )]
 
 use std::fmt;
+
+use bytes::BufMut as _;
+use prost::{DecodeError, Message};
+use tonic::codec::EncodeBuf;
+
+use crate::codec::Outgoing;
+use crate::compiled::{Compiled, Reader};
 
 /// The packages as the generated code expects them to be nested.
 pub mod banyan {
@@ -39,6 +46,64 @@ macro_rules! redacted {
     )+};
 }
 
+macro_rules! compiled {
+    ($($message:path),+ $(,)?) => {$(
+        impl Compiled for $message {
+            #[inline(never)]
+            fn merge_from(&mut self, reader: Reader<'_>) -> Result<(), DecodeError> {
+                Message::merge(self, reader)
+            }
+
+            #[inline(never)]
+            fn append_to(&self, buffer: &mut Vec<u8>) {
+                Message::encode_raw(self, buffer);
+            }
+
+            #[inline(never)]
+            fn encoded_size(&self) -> usize {
+                Message::encoded_len(self)
+            }
+        }
+    )+};
+}
+
+/// Sends a copy of what [`Compiled`] encodes.
+macro_rules! outgoing {
+    ($message:path) => {
+        impl Outgoing for $message {
+            #[inline(never)]
+            fn put_into(&self, buffer: &mut EncodeBuf<'_>) {
+                buffer.put_slice(&Compiled::encoded(self));
+            }
+        }
+    };
+}
+
+/// Saves that copy, at the cost of compiling the encoder for a second type of buffer.
+macro_rules! outgoing_in_place {
+    ($message:path) => {
+        impl Outgoing for $message {
+            #[inline(never)]
+            fn put_into(&self, buffer: &mut EncodeBuf<'_>) {
+                buffer.reserve(Compiled::encoded_size(self));
+                Message::encode_raw(self, buffer);
+            }
+        }
+    };
+}
+
 use banyan::{internal::v1 as internal_v1, v1};
 
 include!(concat!(env!("OUT_DIR"), "/redacted.rs"));
+include!(concat!(env!("OUT_DIR"), "/compiled.rs"));
+
+// The build script lists the requests and responses. These are parts of them, or are stored.
+compiled!(
+    v1::JoinHousehold,
+    v1::PersonData,
+    v1::PersonVersion,
+    internal_v1::CommandEnvelope,
+    internal_v1::LogPayload,
+    internal_v1::StoredOutboxItem,
+    u64,
+);

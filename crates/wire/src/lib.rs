@@ -7,7 +7,8 @@
 //! - [`person`], [`command`] and [`outcome`] convert between messages and the domain's types; reading gathers every fault
 //!   with its dotted path.
 //! - [`record`] encodes what the store and the journal hold.
-//! - [`bounded`] is the codec of the services: it refuses requests that would grow beyond their bounds when decoded.
+//! - [`compiled`] encodes and decodes large messages for other crates, and [`codec`] does so for gRPC.
+//! - [`bounded`] refuses requests that would grow beyond their bounds when decoded.
 //! - [`token`] and [`cursor`] are the bytes that clients carry from one answer to the next request.
 //! - [`errors`] is the table of public error codes and how they travel.
 //! - [`identity`] is the URI by which a certificate says whom it speaks for.
@@ -19,7 +20,9 @@ pub mod backup;
 pub mod bounded;
 pub mod cards;
 pub mod coalesce;
+pub mod codec;
 pub mod command;
+pub mod compiled;
 pub mod conditions;
 pub mod confirmation;
 pub mod csv;

@@ -1,6 +1,8 @@
 //! The operation table. Dispatch, authorisation, the gRPC services, the HTTP routes, the OpenAPI
 //! document and the client's methods are generated from it.
 
+use crate::codec::Outgoing;
+use crate::compiled::Compiled;
 use crate::v1;
 use crate::v1::call::Method;
 use crate::v1::call_answer::Answer;
@@ -350,9 +352,9 @@ macro_rules! operations {
 }
 
 /// The request of an operation that any node can serve or forward.
-pub trait Rpc: prost::Message + prost::Name + Default + Clone + 'static {
+pub trait Rpc: Compiled + Clone {
     /// The response.
-    type Response: prost::Message + prost::Name + Default + 'static;
+    type Response: Compiled + Outgoing;
     /// The gRPC path: `/package.Service/Method`.
     const PATH: &'static str;
 

@@ -37,6 +37,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use crate::command::{actor_to_wire, key_from_wire, read_actor};
+use crate::compiled::{Compiled as _, Reader};
 use crate::gather::Gather;
 use crate::internal_v1::{
     self, LoggedEnvelope, LoggedRecords, StoredAccess, StoredAudit, StoredEvent, StoredPerson,
@@ -99,7 +100,10 @@ fn decode<M: Message + Default, T>(
     bytes: &[u8],
     read: impl FnOnce(M) -> Result<T, Vec<Fault>>,
 ) -> Result<T, DecodeError> {
-    let message = M::decode(bytes).map_err(|source| DecodeError::Message { record, source })?;
+    // From a `Reader`, so that records and requests share the decoders of their parts.
+    let mut message = M::default();
+    let merged = message.merge(Reader::copying(bytes));
+    merged.map_err(|source| DecodeError::Message { record, source })?;
     read(message).map_err(|faults| DecodeError::Rules { record, faults })
 }
 
@@ -208,7 +212,7 @@ fn read_version(
     let officer = gather.optional("officer", &inner.officer, Principal::new);
     let encoded = (!inner.data.is_empty()).then_some(&inner.data);
     let read_data = |encoded: &Bytes| {
-        let message = v1::PersonData::decode(encoded.clone());
+        let message = v1::PersonData::decoded(Reader::sharing(encoded));
         let message = message.map_err(|_| vec![Fault::new("", "is not a protobuf message")])?;
         read_person_data(&message)
     };

@@ -13,14 +13,12 @@
 
 use banyan_domain::{COMMAND_VERSION, Envelope, FeatureLevel, Timestamp};
 use banyan_storage::{Rewind, TimeChange, UpgradeStep};
+use banyan_wire::compiled::{Compiled as _, Reader};
 use banyan_wire::internal_v1::{self, log_payload};
 use banyan_wire::record::{self, EncodedData};
 use bytes::{BufMut, Bytes, BytesMut};
 use openraft::{EntryPayload, entry::RaftEntry as _};
-use prost::{
-    Message as _,
-    encoding::{WireType, encode_key, encode_varint, encoded_len_varint, key_len},
-};
+use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, key_len};
 
 use crate::types::{Body, Entry, Membership, Payload};
 
@@ -107,13 +105,15 @@ pub(crate) struct EncodedBatch {
 
 /// Encodes the commands of one caller.
 pub(crate) fn encode_commands(envelopes: &[Envelope]) -> EncodedBatch {
-    let mut buffer = BytesMut::with_capacity(envelopes.len() * 640);
+    let mut buffer = Vec::with_capacity(envelopes.len() * 640);
     for envelope in envelopes {
         let message = banyan_wire::command::envelope_to_wire(envelope);
-        prost::encoding::message::encode(COMMANDS, &message, &mut buffer);
+        encode_key(COMMANDS, WireType::LengthDelimited, &mut buffer);
+        encode_varint(message.encoded_size() as u64, &mut buffer);
+        message.append_to(&mut buffer);
     }
     EncodedBatch {
-        bytes: buffer.freeze(),
+        bytes: buffer.into(),
         count: envelopes.len(),
     }
 }
@@ -188,7 +188,7 @@ pub(crate) fn anchors(anchors: internal_v1::AccessAnchors) -> Payload {
 fn encode(kind: log_payload::Kind) -> Payload {
     Payload::new(
         internal_v1::LogPayload { kind: Some(kind) }
-            .encode_to_vec()
+            .encoded()
             .into(),
     )
 }
@@ -221,7 +221,7 @@ pub(crate) enum Content {
 
 /// Decodes the payload of a committed entry.
 pub(crate) fn decode(index: u64, payload: &Payload) -> Result<Content, PayloadFault> {
-    let message = internal_v1::LogPayload::decode(payload.bytes().clone())
+    let message = internal_v1::LogPayload::decoded(Reader::sharing(payload.bytes()))
         .map_err(|source| PayloadFault::Undecodable { index, source })?;
     match message.kind {
         Some(log_payload::Kind::Batch(batch)) => {
@@ -285,7 +285,7 @@ pub(crate) fn entry_from_bytes(term: u64, index: u64, bytes: Bytes) -> Result<En
     let body = match kind(&bytes) {
         "blank" => EntryPayload::Blank,
         "membership" => {
-            let message = internal_v1::LogPayload::decode(bytes)
+            let message = internal_v1::LogPayload::decoded(Reader::sharing(&bytes))
                 .map_err(|source| PayloadFault::Undecodable { index, source })?;
             let Some(log_payload::Kind::Membership(json)) = message.kind else {
                 return Err(PayloadFault::UnknownKind { index });
@@ -333,7 +333,7 @@ mod tests {
         let time = Timestamp(1_700_000_000_123);
         let payload = join(time, parts.iter());
         assert_eq!(kind(payload.bytes()), "commands");
-        let decoded = internal_v1::LogPayload::decode(payload.bytes().clone()).unwrap();
+        let decoded = internal_v1::LogPayload::decoded(Reader::sharing(payload.bytes())).unwrap();
         let Some(log_payload::Kind::Batch(batch)) = decoded.kind else {
             panic!("not a batch")
         };

@@ -6,6 +6,7 @@ use std::{sync::Arc, time::Duration};
 
 use banyan_domain::NodeId;
 use banyan_wire::{
+    compiled::Compiled,
     errors::Code,
     internal_v1::{self as wire, forwarding_client, forwarding_server},
     unsent::Unsent,
@@ -14,7 +15,6 @@ use banyan_wire::{
 use futures::future::BoxFuture;
 use openraft::{Raft, async_runtime::watch::WatchReceiver as _, storage::RaftStateMachine};
 use openraft_rt::AsyncRuntime;
-use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
 use crate::{
@@ -171,7 +171,7 @@ impl forwarding_server::Forwarding for Forwarded {
         // The client is likely to read its write at that node.
         self.pacer.flush(peer.node);
         // What is too large for a frame is refused when it is encoded.
-        let size = answer.encoded_len().min(FRAME_BYTES_MAX);
+        let size = answer.encoded_size().min(FRAME_BYTES_MAX);
         let room = self.unsent.of(peer.node);
         let room = room.try_acquire_many_owned(size as u32).ok();
         if room.is_none() && size > SMALL_BYTES_MAX {
@@ -229,8 +229,8 @@ impl<R: AsyncRuntime> PeerNetwork<R> {
 }
 
 /// A large request goes with the bulk data, so that on a slow line small ones do not wait for it.
-pub(super) fn purpose_for(request: &impl prost::Message) -> Purpose {
-    match request.encoded_len() {
+pub(super) fn purpose_for(request: &impl Compiled) -> Purpose {
+    match request.encoded_size() {
         ..SMALL_BYTES_MAX => Purpose::Forward,
         _ => Purpose::Snapshot,
     }

@@ -7,11 +7,11 @@ use std::process::Stdio;
 use banyan_client::{CallError, Stats, Submission};
 use banyan_domain::ImportId;
 use banyan_wire::LOAD_FRAME_BYTES_MAX;
+use banyan_wire::compiled::{Compiled as _, Reader};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{self, SubmitBatchRequest, SubmitBatchResponse, SubmitRequest};
 use bytes::Bytes;
 use futures::{SinkExt as _, StreamExt as _};
-use prost::Message as _;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::{mpsc, oneshot};
@@ -164,9 +164,10 @@ impl Loader {
             import_id: self.1.map(|it| it.to_string()).unwrap_or_default(),
             ..SubmitBatchRequest::default()
         };
-        let answered = self.ask(request.encode_to_vec().into());
+        let answered = self.ask(request.encoded().into());
         async move {
-            let response = SubmitBatchResponse::decode(answered.await?);
+            let frame = answered.await?;
+            let response = SubmitBatchResponse::decoded(Reader::sharing(&frame));
             let response = response.map_err(|error| LoaderError::ended(error.to_string()))?;
             Ok(response.answers.into_iter().map(answer).collect())
         }

@@ -4,29 +4,13 @@ mod calls;
 mod connections;
 mod pacing;
 mod router;
-mod services;
+mod unary;
 
 use std::sync::Arc;
 
 pub use banyan_service::MESSAGE_BYTES_MAX;
+use banyan_service::Service;
 use banyan_service::pipeline::admission::Gate;
-use banyan_wire::v1::access_log_server::AccessLogServer;
-use banyan_wire::v1::attachments_server::AttachmentsServer;
-use banyan_wire::v1::cards_server::CardsServer;
-use banyan_wire::v1::cluster_admin_server::ClusterAdminServer;
-use banyan_wire::v1::cluster_backup_server::ClusterBackupServer;
-use banyan_wire::v1::cluster_jobs_server::ClusterJobsServer;
-use banyan_wire::v1::cluster_keys_server::ClusterKeysServer;
-use banyan_wire::v1::cluster_overview_server::ClusterOverviewServer;
-use banyan_wire::v1::cluster_time_server::ClusterTimeServer;
-use banyan_wire::v1::cluster_upgrade_server::ClusterUpgradeServer;
-use banyan_wire::v1::confirmations_server::ConfirmationsServer;
-use banyan_wire::v1::directory_server::DirectoryServer;
-use banyan_wire::v1::documents_server::DocumentsServer;
-use banyan_wire::v1::drafts_server::DraftsServer;
-use banyan_wire::v1::feed_server::FeedServer;
-use banyan_wire::v1::registry_server::RegistryServer;
-use banyan_wire::v1::statistics_server::StatisticsServer;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
 use tokio::sync::mpsc;
@@ -38,14 +22,11 @@ use tower::util::MapResponseLayer;
 use super::acceptor::Connection;
 use super::callers::Tokens;
 use super::gate::Gated;
-pub use services::{AdminService, RegistryService};
 
 /// What the edge serves.
 pub struct GrpcParts<H: Health> {
-    /// Persons.
-    pub registry: RegistryService,
-    /// The cluster.
-    pub admin: AdminService,
+    /// The registry and its cluster.
+    pub service: Service,
     /// Health, as gRPC clients and load balancers ask for it.
     pub health: HealthServer<H>,
     /// What stands before all of them.
@@ -86,7 +67,9 @@ pub(crate) async fn serve_with<H: Health>(
     stop: CancellationToken,
 ) -> Result<(), GrpcError> {
     // Contexts list only gRPC endpoints, so health checks tell clients where the console is.
-    let https_port = parts.registry.https_port();
+    let facts = &parts.service.facts;
+    let node = facts.topology.node(&facts.name);
+    let https_port = node.map(|node| node.ports().http);
     let health = MapResponseLayer::new(move |mut response: http::Response<tonic::body::Body>| {
         if let Some(port) = https_port {
             response
@@ -95,33 +78,6 @@ pub(crate) async fn serve_with<H: Health>(
         }
         response
     });
-    let service = Arc::clone(&parts.registry.0);
-    let documents = DocumentsServer::new(parts.registry.clone());
-    let confirmations = ConfirmationsServer::new(parts.registry.clone());
-    let overview = ClusterOverviewServer::new(parts.registry.clone());
-    let attachments = AttachmentsServer::new(parts.registry.clone())
-        .max_decoding_message_size(banyan_service::UPLOAD_BYTES_MAX);
-    let drafts = DraftsServer::new(parts.registry.clone());
-    let statistics = StatisticsServer::new(parts.registry.clone());
-    let feed = FeedServer::new(parts.registry.clone());
-    let access_log = AccessLogServer::new(parts.registry.clone());
-    let cards = CardsServer::new(parts.registry.clone())
-        .max_decoding_message_size(banyan_service::UPLOAD_BYTES_MAX)
-        .max_encoding_message_size(MESSAGE_BYTES_MAX);
-    let directory = DirectoryServer::new(parts.registry.clone())
-        .max_decoding_message_size(MESSAGE_BYTES_MAX)
-        .max_encoding_message_size(MESSAGE_BYTES_MAX);
-    let registry = RegistryServer::new(parts.registry)
-        .max_decoding_message_size(MESSAGE_BYTES_MAX)
-        .max_encoding_message_size(MESSAGE_BYTES_MAX);
-    let time = ClusterTimeServer::new(parts.admin.clone());
-    let backup = ClusterBackupServer::new(parts.admin.clone());
-    let jobs = ClusterJobsServer::new(parts.admin.clone());
-    let keys = ClusterKeysServer::new(parts.admin.clone());
-    let upgrade = ClusterUpgradeServer::new(parts.admin.clone());
-    let admin = ClusterAdminServer::new(parts.admin)
-        .max_decoding_message_size(MESSAGE_BYTES_MAX)
-        .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let public = public_descriptors()?;
     let reflection = tonic_reflection::server::Builder::configure()
         .register_file_descriptor_set(public.clone())
@@ -129,28 +85,12 @@ pub(crate) async fn serve_with<H: Health>(
     let reflection_alpha = tonic_reflection::server::Builder::configure()
         .register_file_descriptor_set(public)
         .build_v1alpha()?;
-    let generated = Routes::new(registry)
-        .add_service(cards)
-        .add_service(access_log)
-        .add_service(feed)
-        .add_service(directory)
-        .add_service(drafts)
-        .add_service(attachments)
-        .add_service(statistics)
-        .add_service(confirmations)
-        .add_service(documents)
-        .add_service(overview)
-        .add_service(admin)
-        .add_service(time)
-        .add_service(upgrade)
-        .add_service(backup)
-        .add_service(jobs)
-        .add_service(keys)
-        .add_service(health.named_layer(parts.health))
+    let standard = Routes::new(health.named_layer(parts.health))
         .add_service(reflection)
         .add_service(reflection_alpha)
         .prepare();
-    let service = Gated::new(parts.gate, tokens, router::Router { service, generated });
+    let service = Arc::new(parts.service);
+    let service = Gated::new(parts.gate, tokens, router::Router { service, standard });
     connections::serve(service, connections, stop).await;
     Ok(())
 }

@@ -32,7 +32,7 @@ use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
 use crate::edge::acceptor::{AcceptorOptions, accept_connections};
 use crate::edge::forwarded::Forwarded;
-use crate::edge::grpc::{self, AdminService, GrpcParts, RegistryService};
+use crate::edge::grpc::{self, GrpcParts};
 use crate::edge::http::{self, HttpParts};
 use crate::readiness::Readiness;
 
@@ -360,8 +360,7 @@ impl Node {
         let adapters = sign_in::start(&self.config, authorities, &service, &gate, &self.edge_tasks);
         let tokens = Some(Arc::clone(&adapters.tokens));
         let grpc_parts = GrpcParts {
-            registry: RegistryService::new(service.clone()),
-            admin: AdminService::new(service.clone()),
+            service: service.clone(),
             health: health_service,
             gate: Arc::clone(&gate),
         };

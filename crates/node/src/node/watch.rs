@@ -8,16 +8,13 @@ use banyan_service::Service;
 use banyan_service::cluster::health::{Blocks, Health};
 use banyan_service::cluster::jobs::{Job, Outcome, Placement};
 use banyan_storage::{Fault, Stores};
-use banyan_wire::v1::registry_server::RegistryServer;
 use tokio_util::sync::CancellationToken;
-use tonic::server::NamedService;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use super::assembly::NodeConsensus;
 use super::error::Ended;
 use super::remedy::fault_behind;
-use crate::edge::grpc::RegistryService;
 use crate::readiness::{Readiness, Serves};
 
 /// How often gRPC health is brought up to date. Readiness changes rarely, and a load balancer asks less often than this.
@@ -44,27 +41,21 @@ pub(super) fn serves(health: &Health) -> Result<Serves, &'static str> {
     })
 }
 
-/// The names under which health is asked for: the service's, and none, which is the whole node's.
-const HEALTH_NAMES: [&str; 18] = [
-    <RegistryServer<RegistryService> as NamedService>::NAME,
-    banyan_wire::v1::cards_server::SERVICE_NAME,
-    banyan_wire::v1::access_log_server::SERVICE_NAME,
-    banyan_wire::v1::feed_server::SERVICE_NAME,
-    banyan_wire::v1::directory_server::SERVICE_NAME,
-    banyan_wire::v1::drafts_server::SERVICE_NAME,
-    banyan_wire::v1::statistics_server::SERVICE_NAME,
-    banyan_wire::v1::confirmations_server::SERVICE_NAME,
-    banyan_wire::v1::attachments_server::SERVICE_NAME,
-    banyan_wire::v1::documents_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_overview_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_admin_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_backup_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_jobs_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_keys_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_time_server::SERVICE_NAME,
-    banyan_wire::v1::cluster_upgrade_server::SERVICE_NAME,
-    "",
-];
+macro_rules! health_names {
+    (
+        routed { $($service:ident $rows:tt)+ }
+        administration { $($admin:ident $admin_rows:tt)+ }
+    ) => {
+        /// The names under which health is asked for: the service's, and none, which is the whole node's.
+        const HEALTH_NAMES: &[&str] = &[
+            $(concat!("banyan.v1.", stringify!($service)),)+
+            $(concat!("banyan.v1.", stringify!($admin)),)+
+            "",
+        ];
+    };
+}
+
+banyan_wire::operations!(health_names);
 
 /// Keeps gRPC health in step with readiness until `stop`, then says "not serving" and ends the streams of those who watch: a stop would wait for them.
 pub(super) async fn report_health(
@@ -89,7 +80,7 @@ pub(super) async fn report_health(
                 };
                 // Everyone who watches is told each time.
                 if said.replace(status) != Some(status) {
-                    for name in HEALTH_NAMES {
+                    for &name in HEALTH_NAMES {
                         health.set_service_status(name, status).await;
                     }
                 }
@@ -99,7 +90,7 @@ pub(super) async fn report_health(
     );
     let job = service.run_job(job.first_after(Duration::ZERO));
     stop.run_until_cancelled(job).await;
-    for name in HEALTH_NAMES {
+    for &name in HEALTH_NAMES {
         health
             .set_service_status(name, ServingStatus::NotServing)
             .await;

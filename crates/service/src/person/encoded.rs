@@ -4,10 +4,11 @@
 use banyan_domain::law::policy::{Action, Fields, Resource, decide};
 use banyan_domain::units::may_be_unsettled_in;
 use banyan_domain::{Actor, Pin, Role, Text, UnitsOn};
+use banyan_wire::compiled::Compiled as _;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::get_person_request::Number;
 use banyan_wire::v1::{ErrorDetail, GetPersonRequest};
-use prost::{Message as _, encoding};
+use prost::encoding;
 
 use crate::person::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
@@ -34,9 +35,7 @@ impl Service {
         request: GetPersonRequest,
     ) -> Result<Vec<u8>, ErrorDetail> {
         let Some((pin, purpose)) = plain_look_up(context.actor(), &request) else {
-            return Ok(Box::pin(request.execute(self, context))
-                .await?
-                .encode_to_vec());
+            return Ok(Box::pin(request.execute(self, context)).await?.encoded());
         };
         let (consistency, method) = (request.consistency.clone(), Method::GetPerson(request));
         context.freshness = method.row().freshness;
@@ -128,7 +127,7 @@ fn find(
             let fields = judge_look_up(reading, actor, Action::ReadPerson, &whole)?;
             let today = service.reading_day(reading);
             let shown = reading.read(|view| for_office(view, &whole, fields, today))?;
-            (fields, whole.pin != Some(*pin), shown.encode_to_vec())
+            (fields, whole.pin != Some(*pin), shown.encoded())
         }
     };
     let access = Access::new("GetPerson", purpose, vec![found.person]);

@@ -290,7 +290,7 @@ fn execute_routed(
             return Err(detail);
         }
         // The adapter's buffer is gone by now, and the decoded request has taken its place.
-        let (actor, bytes) = (context.actor(), method.encoded_len());
+        let (actor, bytes) = (context.actor(), method.encoded_size());
         check_size(bytes, method.row().bytes_max(actor.role) + FRAME_BYTES)?;
         let mut reservation = service.bodies().open(&actor.principal);
         reservation.grow_to(bytes)?;
@@ -312,7 +312,9 @@ fn execute_routed(
     })
 }
 
-fn mismatched() -> ErrorDetail {
+/// The error for an [`Answer`] that belongs to another operation.
+#[must_use]
+pub fn mismatched() -> ErrorDetail {
     ErrorDetail::new(
         Code::OutcomeUnknown,
         "the leader sent the response of another method",

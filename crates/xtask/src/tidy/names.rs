@@ -71,7 +71,7 @@ const ROOMS: &[(&str, &[&str])] = &[
 ];
 
 /// The modules of `wire` that storage may name (ADR 0008): one conversion serves wire, log and store.
-const WIRE_FOR_STORAGE: &[&str] = &["record", "person"];
+const WIRE_FOR_STORAGE: &[&str] = &["record", "person", "compiled"];
 
 pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
     let mut faults = Vec::new();
@@ -96,7 +96,7 @@ pub(crate) fn check(tree: &Tree) -> Vec<Fault> {
             if path.starts_with("crates/storage/src/") && names_other_wire(&line) {
                 refuse(format!(
                     "names wire beyond {} (ADR 0008)",
-                    WIRE_FOR_STORAGE.join(" and ")
+                    WIRE_FOR_STORAGE.join(", ")
                 ));
             }
         }
@@ -218,7 +218,9 @@ mod tests {
         );
         assert_eq!(
             faults(path, "use banyan_wire::v1::Command;\n"),
-            ["crates/storage/src/schema.rs:1: names wire beyond record and person (ADR 0008)"]
+            [
+                "crates/storage/src/schema.rs:1: names wire beyond record, person, compiled (ADR 0008)"
+            ]
         );
         assert_eq!(faults(path, "use banyan_wire::recorder::X;\n").len(), 1);
     }

@@ -172,22 +172,17 @@ fn serve(
         }),
         method => Either::Right(async move {
             let method = method.ok_or_else(unknown_method)?;
-            Ok(encode(&method.execute(&service, context).await?))
+            let answer = method.execute(&service, context).await?;
+            Ok(answer.encoded(FRAME_BYTES))
         }),
     }
 }
 
 /// The encoded `CallAnswer` for the call of this number.
 fn numbered(id: u64, served: Result<Vec<u8>, ErrorDetail>) -> Vec<u8> {
-    let mut answer = served.unwrap_or_else(|detail| encode(&Answer::Error(detail)));
+    let mut answer = served.unwrap_or_else(|detail| Answer::Error(detail).encoded(FRAME_BYTES));
     encoding::uint64::encode(ID, &id, &mut answer);
     answer
-}
-
-fn encode(answer: &Answer) -> Vec<u8> {
-    let mut encoded = Vec::with_capacity(answer.encoded_len() + FRAME_BYTES);
-    answer.encode(&mut encoded);
-    encoded
 }
 
 impl Stream for Calls {
