@@ -18,7 +18,7 @@ use banyan_wire::v1::{
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::encoding::{bytes, uint64};
-use prost::{Message as _, Name as _};
+use prost::{Message as _, Name as _, DecodeError};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::messages::{Field, Kind, MESSAGES};
@@ -27,10 +27,19 @@ use crate::messages::{Field, Kind, MESSAGES};
 const TYPED_BYTES_MAX: usize = 128;
 
 pub(crate) fn parse<M: Compiled>(json: &[u8]) -> Result<M, ErrorDetail> {
+    M::decoded(Reader::copying(&translate(M::NAME, json)?)).map_err(undecodable)
+}
+
+fn undecodable(_: DecodeError) -> ErrorDetail {
+    ErrorDetail::new(Code::NodeFault, "the translated request does not decode")
+}
+
+/// Not generic, so that it is compiled once for all messages.
+fn translate(message: &str, json: &[u8]) -> Result<Vec<u8>, ErrorDetail> {
     let (mut state, mut encoded) = (State::default(), Vec::new());
-    state.has_rows = M::NAME == ChangeCustomersRequest::NAME;
+    state.has_rows = message == ChangeCustomersRequest::NAME;
     let mut reader = serde_json::Deserializer::from_slice(json);
-    let kind = &Kind::Object(M::NAME.to_owned());
+    let kind = &Kind::Object(message.to_owned());
     let root = Value {
         state: &mut state,
         out: &mut encoded,
@@ -48,7 +57,7 @@ pub(crate) fn parse<M: Compiled>(json: &[u8]) -> Result<M, ErrorDetail> {
             ErrorDetail::new(Code::InvalidFields, text)
         }));
     }
-    let bytes_max = if [PutCardImagesRequest::NAME, PutAttachmentRequest::NAME].contains(&M::NAME) {
+    let bytes_max = if [PutCardImagesRequest::NAME, PutAttachmentRequest::NAME].contains(&message) {
         UPLOAD_BYTES_MAX
     } else {
         MESSAGE_BYTES_MAX
@@ -59,8 +68,7 @@ pub(crate) fn parse<M: Compiled>(json: &[u8]) -> Result<M, ErrorDetail> {
             format!("the decoded request exceeds {bytes_max} bytes"),
         ));
     }
-    M::decoded(Reader::copying(&encoded))
-        .map_err(|_| ErrorDetail::new(Code::NodeFault, "the translated request does not decode"))
+    Ok(encoded)
 }
 
 #[derive(Default)]
