@@ -133,11 +133,13 @@ impl Resource {
             self.clone(),
         );
         let thread = thread::Builder::new().name("external-io".to_owned());
-        thread.spawn(move || {
+        // Boxed, so that the code that starts a thread is compiled once.
+        let run: Box<dyn FnOnce() + Send> = Box::new(move || {
             let result = work();
             drop(held);
             reply(result);
-        })?;
+        });
+        thread.spawn(run)?;
         Ok(waiting)
     }
 

@@ -25,7 +25,7 @@ impl LocalCluster {
     ) -> Result<(), ClusterError> {
         let operator = self.operator()?;
         let what = "a response from every node";
-        self.wait_all(&operator, nodes, what, deadline, |_| Ok(()))
+        self.wait_all(&operator, nodes, what, deadline, &|_| Ok(()))
             .await?;
         // They have their data directories by now: one that is gone at a later start must be noticed.
         let unformed = self.unformed.len();
@@ -47,7 +47,7 @@ impl LocalCluster {
     ) -> Result<(), ClusterError> {
         let operator = self.operator()?;
         let one = [node.to_owned()];
-        self.wait_all(&operator, &one, "leadership", deadline, |statuses| {
+        self.wait_all(&operator, &one, "leadership", deadline, &|statuses| {
             let other = statuses.values().find(|status| status.role != "leader");
             other.map_or(Ok(()), |status| {
                 Err(format!("{} is a {}", status.node, status.role))
@@ -69,7 +69,7 @@ impl LocalCluster {
         let operator = self.operator()?;
         let end = Instant::now() + deadline;
         let what = "agreement on one leader";
-        self.wait_all(&operator, nodes, what, deadline, one_leader)
+        self.wait_all(&operator, nodes, what, deadline, &one_leader)
             .await?;
         let statuses = access::status_of_all(&operator, nodes).await;
         let furthest = statuses
@@ -95,7 +95,7 @@ impl LocalCluster {
     ) -> Result<(), ClusterError> {
         let operator = self.operator()?;
         let what = format!("applying position {position} on every node");
-        self.wait_all(&operator, nodes, &what, deadline, |statuses| {
+        self.wait_all(&operator, nodes, &what, deadline, &|statuses| {
             let behind = |status: &&v1::StatusResponse| status.applied_index < position;
             statuses.values().find(behind).map_or(Ok(()), |status| {
                 Err(format!(
@@ -113,7 +113,7 @@ impl LocalCluster {
         nodes: &[String],
         what: &str,
         deadline: Duration,
-        holds: impl Fn(&Statuses) -> Result<(), String>,
+        holds: &(dyn Fn(&Statuses) -> Result<(), String> + Sync),
     ) -> Result<(), ClusterError> {
         let mut ended = None;
         let waited = wait_for::condition(what, deadline, async || {
