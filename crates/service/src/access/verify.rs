@@ -82,9 +82,9 @@ impl Check<'_> {
             heads = self.chains.heads().await?;
         }
         let deadline = query::page_deadline(context);
-        let ids = BTreeSet::from_iter(anchors.0.keys().chain(heads.0.keys()).copied())
-            .split_off(&resumed);
-        for id in ids {
+        let mut ids = BTreeSet::<ChainId>::new();
+        ids.extend(anchors.0.keys().chain(heads.0.keys()).copied());
+        for id in ids.split_off(&resumed) {
             let anchor = anchors.of(id);
             let mut rest =
                 if id == resumed { next.max(1) } else { 1 }..anchor.next.max(heads.of(id).next);

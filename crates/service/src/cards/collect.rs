@@ -161,7 +161,8 @@ fn next_page(view: &ReadView, after: u64) -> Result<Option<u64>, ViewFault> {
 async fn scan_pages(service: &Service) -> Result<Vec<u64>, ErrorDetail> {
     let listed = store(service)?.directories(attachments::DIRECTORY).await;
     let listed = listed.map_err(|error| store_error("cannot list scans", &error))?;
-    let mut hours = BTreeSet::from_iter(service.read_local(|view| view.attachment_hours())?);
+    let mut hours = BTreeSet::<Hour>::new();
+    hours.extend(service.read_local(|view| view.attachment_hours())?);
     hours.extend(
         listed
             .iter()

@@ -127,15 +127,14 @@ impl Query {
             .filter(|_| named.is_none())
             .map(|area| units.province_around(area));
         // Files stay under the province in which they were opened, also after a merger.
-        let queues: BTreeSet<(Queue, CardState)> = view
-            .card_counts()?
-            .into_keys()
-            .filter(|(province, state)| {
-                self.states.contains(state)
-                    && (wanted.is_none() || wanted == successor(units, *province))
-            })
-            .map(|(province, state)| (named.clone().unwrap_or(Queue::Province(province)), state))
-            .collect();
+        let mut queues = BTreeSet::new();
+        for (province, state) in view.card_counts()?.into_keys() {
+            if self.states.contains(&state)
+                && (wanted.is_none() || wanted == successor(units, province))
+            {
+                queues.insert((named.clone().unwrap_or(Queue::Province(province)), state));
+            }
+        }
         let mut entries = BTreeSet::new();
         for (queue, state) in queues {
             view.visit_card_queue(&queue, state, self.from, |entry| {

@@ -145,7 +145,8 @@ impl Workers {
     }
 
     fn run_only(&mut self, service: &Service, subscriptions: Vec<StoredSubscription>) {
-        let wanted: BTreeMap<_, _> = subscriptions.into_iter().map(|it| (it.salt, it)).collect();
+        let mut wanted = BTreeMap::new();
+        wanted.extend(subscriptions.into_iter().map(|it| (it.salt, it)));
         self.running.retain(|salt, (old, task)| {
             let is_current = wanted.get(salt).is_some_and(|it| it.has_settings_of(old));
             if !is_current {
