@@ -28,6 +28,7 @@ use crate::pipeline::bodies::{BUDGET_BYTES_DEFAULT, BodyBudget};
 use crate::pipeline::caller::{Authenticated, CallContext};
 use crate::pipeline::clock::SharedClock;
 use crate::pipeline::commands::quota::RegistrationQuota;
+use crate::pipeline::erased::Erased;
 use crate::pipeline::limiter::ConcurrencyLimiter;
 use crate::pipeline::operation::Operation;
 use crate::pipeline::{errors, panics};
@@ -211,13 +212,14 @@ impl ServiceParts {
         // Kept until the thread is done with it, also where the caller has gone away.
         let work = move || {
             let _place = place;
-            panics::contain(work)?
+            panics::contain(work)?.map(Erased::new)
         };
         let pending = self.stores.state.read_apart(work);
         let pending = pending.map_err(|full| busy(full.to_string()))?;
         pending
             .await
             .map_err(|fault| errors::storage_detail(&fault))?
+            .map(Erased::restore)
     }
 
     /// Salts for `count` commands: chosen once, here, and carried inside the command from then on.

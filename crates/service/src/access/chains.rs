@@ -10,6 +10,7 @@ use banyan_wire::record::access::{ChainId, Heads};
 use prost::Message as _;
 
 use crate::Service;
+use crate::pipeline::erased::spawn_blocking;
 
 /// A shipment takes no further segment once it has this size.
 pub(super) const SHIPMENT_BYTES: usize = 512 << 10;
@@ -53,7 +54,7 @@ impl Chains<'_> {
         work: impl FnOnce(&Stores) -> Result<T, ChainError> + Send + 'static,
     ) -> Result<T, ChainError> {
         let stores = self.0.stores.clone();
-        tokio::task::spawn_blocking(move || work(&stores))
+        spawn_blocking(move || work(&stores))
             .await
             .map_err(ChainError::store)?
     }

@@ -22,6 +22,7 @@ use super::tasks::delegate;
 use super::viewer::Viewer;
 use crate::cluster::health::substitutes::shares_images_with_leader;
 use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::erased::spawn_blocking;
 use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -175,7 +176,7 @@ pub(crate) async fn run_decoder<T: Send + 'static>(
     decode: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
     let permit = DECODERS.acquire().await;
-    let decoded = tokio::task::spawn_blocking(move || {
+    let decoded = spawn_blocking(move || {
         let _permit = permit;
         crate::pipeline::panics::contain(decode).ok()
     });

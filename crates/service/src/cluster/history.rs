@@ -18,6 +18,7 @@ use futures::future::join_all;
 use super::timeline::{Timeline, event, outages};
 use crate::cluster::health::{Blocks, Check};
 use crate::cluster::jobs::{Job, Outcome, Placement};
+use crate::pipeline::erased::spawn_blocking;
 use crate::{CallContext, Service};
 
 const FILE: &str = "history.json";
@@ -91,7 +92,7 @@ impl Recorder {
             Some(timeline) => timeline,
             None => {
                 let service = service.clone();
-                tokio::task::spawn_blocking(move || load(&service, began_ms)).await?
+                spawn_blocking(move || load(&service, began_ms)).await?
             }
         };
         let cut_off = self.probe(service).await;
@@ -108,7 +109,7 @@ impl Recorder {
 
         let changed = (self.saved.take().as_ref() != Some(&timeline)).then(|| timeline.clone());
         let service = service.clone();
-        tokio::task::spawn_blocking(move || save(&service, changed, now_ms)).await??;
+        spawn_blocking(move || save(&service, changed, now_ms)).await??;
         self.saved = Some(timeline);
         Ok(Outcome::Done)
     }

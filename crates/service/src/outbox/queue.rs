@@ -10,9 +10,10 @@ use banyan_storage::{Fault, Stores};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredOutboxItem;
 use banyan_wire::v1::{ErrorDetail, OutboxStatus};
-use tokio::task::{block_in_place, spawn_blocking};
+use tokio::task::block_in_place;
 
 use crate::Service;
+use crate::pipeline::erased::spawn_blocking;
 use crate::pipeline::errors;
 
 pub(super) struct Disk(OutboxStore);

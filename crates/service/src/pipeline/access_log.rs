@@ -212,11 +212,21 @@ impl Service {
         access: Access,
         response: impl FnOnce(Option<AsOf>) -> T,
     ) -> impl Future<Output = Result<Logged<T>, ErrorDetail>> {
+        let closed = self.log_and_close(context, reading, access);
+        async move { Ok(Logged(response(Some(closed.await?)))) }
+    }
+
+    /// The part of [`Self::disclose`] that is compiled once.
+    fn log_and_close(
+        &self,
+        context: &CallContext,
+        reading: ReadSnapshot,
+        access: Access,
+    ) -> impl Future<Output = Result<AsOf, ErrorDetail>> {
         let queued = self.queue_access(context, access, reading.as_of());
         async move {
-            let synced = queued?;
-            let logged = synced.await?;
-            Ok(logged.with(response(Some(self.close_reading(reading)?))))
+            queued?.await?;
+            self.close_reading(reading)
         }
     }
 

@@ -315,7 +315,11 @@ impl ReadSnapshot {
         read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
     ) -> Result<T, ErrorDetail> {
         let Opened { view, fault, .. } = self.0.view();
-        read(view).map_err(|unread| errors::view_detail(fault, unread))
+        // `map_err` and its closure would be compiled for each caller.
+        match read(view) {
+            Ok(found) => Ok(found),
+            Err(unread) => Err(errors::view_detail(fault, unread)),
+        }
     }
 }
 

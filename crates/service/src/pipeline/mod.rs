@@ -8,6 +8,7 @@ pub(crate) mod caller;
 pub mod clock;
 pub mod commands;
 pub(crate) mod consistency;
+pub mod erased;
 pub mod errors;
 pub mod limiter;
 pub mod operation;

@@ -23,7 +23,7 @@ const FRAME_BYTES: usize = 8;
 /// A request that the service can execute.
 pub trait Operation: Send {
     /// The response.
-    type Response;
+    type Response: Send + 'static;
 
     /// The operation's row in the table.
     fn row(&self) -> &'static Row;

@@ -21,6 +21,7 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use super::gallery::{GALLERY, Gallery, Result, incomplete, require_on, unavailable};
 use super::screening::CANDIDATES_MAX;
 use super::{record, tasks};
+use crate::pipeline::erased::spawn_blocking;
 use searchable::Suspicion;
 
 /// Captures enrolled for each log entry that records progress, unless the concurrency is higher.
@@ -401,7 +402,7 @@ async fn enrol_and_read(
 /// with `searches`, finds none.
 async fn canary(gallery: Gallery<'_>, number: u64, searches: bool) -> Result<()> {
     let id = &format!("banyan-canary-{}", gallery.id(number)?);
-    let image = tokio::task::spawn_blocking(|| synthetic::fingerprint(0, 1, 1))
+    let image = spawn_blocking(|| synthetic::fingerprint(0, 1, 1))
         .await
         .map_err(unavailable)?;
     let samples = [Sample {

@@ -20,6 +20,7 @@ use banyan_wire::v1::ErrorDetail;
 
 use crate::Service;
 use crate::pipeline::consistency::barrier_detail;
+use crate::pipeline::erased::spawn_blocking;
 
 /// By so much a leader's clock may be set back.
 const CLOCK_BACK_MS: i64 = 60_000;
@@ -208,7 +209,7 @@ impl Service {
             Ok(())
         };
         let stopped = |_| ErrorDetail::new(Code::ShuttingDown, "the node is stopping");
-        tokio::task::spawn_blocking(count).await.map_err(stopped)?
+        spawn_blocking(count).await.map_err(stopped)?
     }
 }
 

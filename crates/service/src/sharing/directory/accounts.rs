@@ -35,7 +35,11 @@ impl ServiceParts {
         &self,
         read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
     ) -> Result<T, ErrorDetail> {
-        read(&*self.view()?).map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
+        // `map_err` and its closure would be compiled for each caller.
+        match read(&*self.view()?) {
+            Ok(found) => Ok(found),
+            Err(fault) => Err(errors::view_detail(&self.stores.fault(), fault)),
+        }
     }
 }
 

@@ -14,6 +14,7 @@ use super::filter::{Filter, Scope};
 use super::page::{Page, Reader};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
+use crate::pipeline::erased::spawn_blocking;
 use crate::pipeline::validation::Faults;
 use crate::sharing::directory::query::labels;
 use crate::sharing::directory::usage::Used;
@@ -103,7 +104,7 @@ pub(super) async fn scan(
         Ok((reading, page))
     };
     let stopped = |_| ErrorDetail::new(Code::ShuttingDown, "the node is stopping");
-    tokio::task::spawn_blocking(scan).await.map_err(stopped)?
+    spawn_blocking(scan).await.map_err(stopped)?
 }
 
 impl Page {
