@@ -29,8 +29,8 @@ mod subject;
 pub(crate) mod tasks;
 
 use axum::Router;
-use axum::routing::get;
 
+use crate::route::{get, get_post, post};
 use crate::{Console, Group, Link};
 
 pub(crate) const OFFICES: &[&str] = &["registrar", "centre"];
@@ -61,33 +61,27 @@ pub(crate) const GROUP: Group = Group {
 
 fn routes() -> Router<Console> {
     Router::new()
-        .route("/console/counter", get(search::show).post(search::show))
-        .route(
-            "/console/counter/{event}",
-            get(events::form).post(events::form),
-        )
+        .route("/console/counter", get_post(search::show))
+        .route("/console/counter/{event}", get_post(events::form))
         .route("/console/counter/moves", get(moves::list))
         .route("/console/counter/moves/view", get(moves::show))
-        .route(
-            "/console/counter/moves/{step}",
-            get(moves::answer).post(moves::answer),
-        )
+        .route("/console/counter/moves/{step}", get_post(moves::answer))
         .route("/console/persons/{id}", get(record::show))
         .route("/console/persons/{id}/history", get(history::show))
         .route(
             "/console/persons/{id}/revert/{version}/{action}",
-            get(reversal::form).post(reversal::form),
+            get_post(reversal::form),
         )
         .route("/console/persons/{id}/duplicate", get(duplicates::compare))
+        .route("/console/persons/{id}/correct", get_post(correction::form))
         .route(
-            "/console/persons/{id}/correct",
-            get(correction::form).post(correction::form),
+            "/console/tasks",
+            get(tasks::list).merge(post(tasks::posted)),
         )
-        .route("/console/tasks", get(tasks::list).post(tasks::posted))
         .route("/console/persons/{id}/past", get(past::show))
         .route("/console/tasks/requests", get(tasks::requests))
         .route(
             "/console/tasks/requests/{id}/{number}",
-            get(requests::resolve).post(requests::resolve),
+            get_post(requests::resolve),
         )
 }

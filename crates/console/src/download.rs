@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use banyan_reports::{Format, Sheet};
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 use maud::{Markup, html};
@@ -106,7 +107,7 @@ pub(crate) async fn send(
     format: Format,
     write: impl FnOnce() -> io::Result<File> + Send + 'static,
 ) -> Result<Response, ErrorDetail> {
-    let file = async { tokio::task::spawn_blocking(write).await? };
+    let file = async { spawn_blocking(write).await? };
     let bytes = file.await.map_err(unwritable)?.into_inner();
     let (extension, media_type) = match format {
         Format::Csv => ("csv", "text/csv; charset=utf-8"),

@@ -31,6 +31,7 @@ mod places;
 mod portal;
 mod queue;
 mod reports;
+mod route;
 mod router;
 pub mod session;
 mod ui;

@@ -5,13 +5,13 @@ mod list;
 mod review;
 
 use axum::Router;
-use axum::routing::get;
 use banyan_document::{slip_number, tracking_number};
 use banyan_domain::IdempotencyKey;
 use banyan_domain::outbox::Tracking;
 use banyan_wire::v1::{self, ErrorDetail, OutboxState as State};
 use maud::{Markup, html};
 
+use crate::route::{get, get_post};
 use crate::{Group, Link, Page};
 pub(crate) use list::{away_notice, open_tabs};
 
@@ -20,11 +20,8 @@ pub(crate) const PATH: &str = "/console/outbox";
 pub(crate) const GROUP: Group = Group {
     routes: || {
         Router::new()
-            .route(PATH, get(list::show).post(list::show))
-            .route(
-                "/console/outbox/{tracking}",
-                get(item::show).post(item::show),
-            )
+            .route(PATH, get_post(list::show))
+            .route("/console/outbox/{tracking}", get_post(item::show))
             .route("/console/outbox/{tracking}/slip", get(item::slip))
     },
     messages: include_str!("outbox/messages.txt"),

@@ -1,6 +1,7 @@
 //! The context of one request: its caller, its language and its service calls.
 
 use std::fmt::Display;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -17,8 +18,9 @@ use banyan_domain::{
 use banyan_service::access::AsRelatives;
 use banyan_service::pipeline::CONSOLE_PURPOSE;
 use banyan_service::pipeline::admission::Arrival;
-use banyan_service::pipeline::operation::{Effect, Operation};
-use banyan_service::{Authenticated, Service};
+use banyan_service::pipeline::erased::Erased;
+use banyan_service::pipeline::operation::{Effect, Operation, Row};
+use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::errors::Code;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
@@ -30,6 +32,8 @@ use crate::{Console, Failure, layout, ui};
 
 /// Long enough for an election.
 const CALL_TIMEOUT: Duration = Duration::from_secs(8);
+
+type Call<'a> = Pin<Box<dyn Future<Output = Result<Erased, ErrorDetail>> + Send + 'a>>;
 
 /// Marks a response as a whole page, unlike a fragment or a download.
 #[derive(Clone)]
@@ -118,7 +122,7 @@ impl Page {
         if request.row().effect == Effect::Writes {
             self.before_write()?;
         }
-        self.serve(request).await
+        self.call_within(CALL_TIMEOUT, request).await
     }
 
     fn before_write(&self) -> Result<(), ErrorDetail> {
@@ -140,15 +144,26 @@ impl Page {
         timeout: Duration,
         request: O,
     ) -> Result<O::Response, ErrorDetail> {
-        let caller = Arc::clone(&self.caller);
-        Box::pin(self.service().call(
-            &self.console.gate,
-            caller,
-            Some(timeout),
-            Arrival::Direct,
-            request,
-        ))
-        .await
+        let (row, service) = (request.row(), self.service());
+        let execute = move |context| -> Call<'_> {
+            Box::pin(async move { request.execute(service, context).await.map(Erased::new) })
+        };
+        let call = self.admit(row, timeout, Box::new(execute));
+        call.await.map(Erased::restore)
+    }
+
+    /// The steps of [`Service::call`], compiled once for all operations.
+    fn admit<'a>(
+        &'a self,
+        row: &'static Row,
+        timeout: Duration,
+        execute: Box<dyn FnOnce(CallContext) -> Call<'a> + Send + 'a>,
+    ) -> Call<'a> {
+        Box::pin(async move {
+            let (gate, caller) = (&self.console.gate, Arc::clone(&self.caller));
+            let admitted = gate.admit(row, caller, Some(timeout), Arrival::Direct)?;
+            admitted.run(execute).await.0
+        })
     }
 
     /// The purpose in the access records of console reads.

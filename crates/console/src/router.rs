@@ -7,7 +7,6 @@ use axum::extract::{Path, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
 use banyan_service::Service;
 use banyan_service::pipeline::admission::Gate;
 use maud::html;
@@ -16,6 +15,7 @@ use tokio::sync::Semaphore;
 use crate::drafts::{self, Views};
 use crate::group::{GROUPS, navigation};
 use crate::i18n::Language;
+use crate::route::{get, post};
 use crate::{Page, failure, form, ui};
 
 static STYLE: LazyLock<String> = LazyLock::new(|| GROUPS.iter().map(|group| group.style).collect());

@@ -3,13 +3,13 @@
 mod start;
 
 use axum::Router;
-use axum::routing::{get, post};
 use banyan_domain::Role;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use maud::{Markup, html};
 
 use crate::counter::OFFICES;
 use crate::queue::{self, Queue, parameter};
+use crate::route::{get, post};
 use crate::{Failure, Group, Link, Page, person, ui};
 
 pub(crate) const GROUP: Group = Group {

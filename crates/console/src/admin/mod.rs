@@ -11,12 +11,12 @@ mod units;
 
 use axum::Router;
 use axum::response::Response;
-use axum::routing::get;
 use banyan_domain::CommandName;
 use banyan_wire::v1::{self, command::Kind};
 use maud::{Markup, html};
 
 use crate::form::{Field, Form, source_fields};
+use crate::route::{get, get_post, post};
 use crate::{Console, Failure, Group, Input, Link, Page, Reply, ui};
 
 const CENTRE: &[&str] = &["centre"];
@@ -52,19 +52,19 @@ fn routes() -> Router<Console> {
         .route("/console/admin", get(async || ui::redirect("/console/admin/officers")))
         .route("/console/admin/{kind}", get(directory::list))
         .route("/console/admin/{kind}/entry", get(directory::show))
-        .route("/console/admin/{kind}/{action}", get(directory::change).post(directory::change))
+        .route("/console/admin/{kind}/{action}", get_post(directory::change))
         .route("/console/admin/customers", get(customers::show))
         .route("/console/admin/units", get(units::show))
-        .route("/console/admin/units/upload", get(reform_file::choose).post(reform_file::upload))
-        .route("/console/admin/units/reform", get(reform_file::enter).post(reform_file::enter))
-        .route("/console/admin/units/withdraw/{number}", get(units::withdraw).post(units::withdraw))
-        .route("/console/admin/units/{action}", get(units::change).post(units::change))
+        .route("/console/admin/units/upload", get(reform_file::choose).merge(post(reform_file::upload)))
+        .route("/console/admin/units/reform", get_post(reform_file::enter))
+        .route("/console/admin/units/withdraw/{number}", get_post(units::withdraw))
+        .route("/console/admin/units/{action}", get_post(units::change))
         .route("/console/admin/cards", get(card_settings::show))
-        .route("/console/admin/cards/{action}", get(card_settings::change).post(card_settings::change))
-        .route("/console/admin/pins", get(pin_campaign::run).post(pin_campaign::run))
-        .route("/console/admin/subscriptions", get(subscriptions::show).post(subscriptions::secret))
-        .route("/console/admin/subscriptions/{action}", get(subscriptions::change).post(subscriptions::change))
-        .route("/console/admin/topics/{action}", get(subscriptions::topic).post(subscriptions::topic))
+        .route("/console/admin/cards/{action}", get_post(card_settings::change))
+        .route("/console/admin/pins", get_post(pin_campaign::run))
+        .route("/console/admin/subscriptions", get(subscriptions::show).merge(post(subscriptions::secret)))
+        .route("/console/admin/subscriptions/{action}", get_post(subscriptions::change))
+        .route("/console/admin/topics/{action}", get_post(subscriptions::topic))
 }
 
 fn tabs(page: &Page) -> Markup {

@@ -6,6 +6,7 @@ use banyan_domain::{CommandName, IdempotencyKey};
 use banyan_import::reforms::{self, JULY_2025, ReadFault};
 use banyan_import::table::Options;
 use banyan_io::expansion;
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::command::fingerprint;
 use banyan_wire::errors::Code;
@@ -103,7 +104,7 @@ pub(super) async fn upload(State(console): State<Console>, page: Page, parts: Mu
         return too_large();
     }
     let permit = console.parser.acquire_owned().await;
-    let reading = tokio::task::spawn_blocking(move || {
+    let reading = spawn_blocking(move || {
         let _permit = permit;
         contain(|| reforms::read(&*file, &Options::default()))
     });

@@ -5,10 +5,10 @@ mod list;
 mod transfer;
 
 use axum::Router;
-use axum::routing::{get, post};
 use banyan_wire::v1;
 use maud::{Markup, html};
 
+use crate::route::{get, get_post, post};
 use crate::{Console, Group, Page};
 pub(crate) use list::of;
 
@@ -30,7 +30,7 @@ fn routes() -> Router<Console> {
         )
         .route(
             "/console/scans/{id}/{version}/withdraw/{scan}",
-            get(event::withdraw).post(event::withdraw),
+            get_post(event::withdraw),
         )
 }
 

@@ -8,8 +8,8 @@ pub(crate) mod words;
 mod writes;
 
 use axum::Router;
-use axum::routing::get;
 
+use crate::route::get_post;
 use crate::{Console, Group, Link};
 
 const AUDITORS: &[&str] = &["auditor", "centre"];
@@ -28,7 +28,7 @@ pub(crate) const GROUP: Group = Group {
 
 fn routes() -> Router<Console> {
     Router::new()
-        .route(log::READS, get(log::show).post(log::show))
-        .route(log::CHANGES, get(log::show).post(log::show))
-        .route(log::VERIFY, get(verify::show).post(verify::show))
+        .route(log::READS, get_post(log::show))
+        .route(log::CHANGES, get_post(log::show))
+        .route(log::VERIFY, get_post(verify::show))
 }

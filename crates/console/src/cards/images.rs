@@ -5,6 +5,7 @@ use axum::extract::Path;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse as _;
 use banyan_domain::Role;
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_wire::v1::{self, ImagePosition};
 use maud::{Markup, html};
 use tokio::sync::Semaphore;
@@ -91,7 +92,7 @@ pub(super) async fn content(
         .ok_or(Failure::NotFound)?
         .content;
     let permit = DECODERS.acquire().await;
-    let converted = tokio::task::spawn_blocking(move || {
+    let converted = spawn_blocking(move || {
         let _permit = permit;
         banyan_service::pipeline::panics::contain(|| banyan_card::image::displayable(&content))
     });

@@ -15,9 +15,9 @@ pub(crate) mod scan;
 pub(crate) mod steps;
 
 use axum::Router;
-use axum::routing::get;
 
 use crate::counter::OFFICES;
+use crate::route::{get, get_post, post};
 use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {
@@ -45,21 +45,18 @@ fn routes() -> Router<Console> {
         .route("/console/cards/{card}/review", get(review::show))
         .route(
             "/console/cards/{card}/delivery",
-            get(delivery::show).post(delivery::submit),
+            get(delivery::show).merge(post(delivery::submit)),
         )
-        .route("/console/cards/apply", get(steps::apply).post(steps::apply))
+        .route("/console/cards/apply", get_post(steps::apply))
         .route("/console/cards/{card}", get(file::show))
         .route(
             "/console/cards/{card}/capture",
-            get(capture::show).post(capture::submit),
+            get(capture::show).merge(post(capture::submit)),
         )
         .route("/console/cards/{card}/images", get(images::show))
         .route(
             "/console/cards/{card}/images/{position}",
             get(images::content),
         )
-        .route(
-            "/console/cards/{card}/steps/{step}",
-            get(steps::take).post(steps::take),
-        )
+        .route("/console/cards/{card}/steps/{step}", get_post(steps::take))
 }

@@ -7,8 +7,8 @@ mod history;
 mod status;
 
 use axum::Router;
-use axum::routing::get;
 
+use crate::route::get;
 use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {

@@ -5,11 +5,11 @@ pub(crate) mod public;
 mod verify;
 
 use axum::Router;
-use axum::routing::get;
 use banyan_document::{Kind, words};
 pub(crate) use issue::{button, for_command, for_person, pdf};
 
 use crate::i18n::Language;
+use crate::route::{get, get_post};
 use crate::{Console, Group, Link};
 
 pub(crate) const GROUP: Group = Group {
@@ -36,7 +36,7 @@ fn routes() -> Router<Console> {
         .route("/console/documents/{person}/{kind}", get(issue::download))
         .route("/console/documents/keys.json", get(verify::keys))
         .route("/console/me/documents", get(issue::own))
-        .route("/console/verify", get(verify::show).post(verify::show))
+        .route("/console/verify", get_post(verify::show))
 }
 
 /// The title of a kind of document.

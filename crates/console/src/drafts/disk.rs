@@ -3,6 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::{DraftChanges, DraftStore};
 use tokio::sync::OnceCell;
 
@@ -61,7 +62,7 @@ async fn in_background(
     work: fn(&Console, Option<DraftStore>) -> std::io::Result<()>,
 ) {
     let console = console.clone();
-    let task = tokio::task::spawn_blocking(move || {
+    let task = spawn_blocking(move || {
         if let Err(error) = work(&console, console.service.stores.draft_store()) {
             tracing::warn!(%error, "the store of drafts failed; drafts stay in memory");
         }

@@ -10,6 +10,7 @@ use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::import_id;
 use banyan_io::expansion;
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
@@ -49,7 +50,7 @@ async fn parse<T: Send + 'static>(
     let permit = console.parser.acquire_owned().await;
     // The receiver is dropped with this future, when the client disconnects.
     let (request, _receiver) = tokio::sync::oneshot::channel::<()>();
-    let reading = tokio::task::spawn_blocking(move || {
+    let reading = spawn_blocking(move || {
         let (_permit, started) = (permit, Instant::now());
         contain(|| read(&|| request.is_closed() || started.elapsed() > WORKBOOK_TIME_MAX))
     });

@@ -9,10 +9,10 @@ mod upload;
 mod workbooks;
 
 use axum::Router;
-use axum::routing::get;
 use maud::Markup;
 
 use crate::counter::OFFICES;
+use crate::route::{get, get_post, post};
 use crate::{Console, Group, Link, Page, ui};
 pub(crate) use columns::label as column_label;
 
@@ -30,14 +30,11 @@ pub(crate) const GROUP: Group = Group {
 
 fn routes() -> Router<Console> {
     Router::new()
-        .route("/console/import", get(start::show).post(batch::step))
+        .route("/console/import", get(start::show).merge(post(batch::step)))
         .route("/console/import/template", get(workbooks::template))
         .route("/console/import/list", get(list::imports))
         .route("/console/import/{id}", get(list::records))
-        .route(
-            "/console/import/{id}/{step}",
-            get(undo::form).post(undo::form),
-        )
+        .route("/console/import/{id}/{step}", get_post(undo::form))
 }
 
 fn path(id: impl std::fmt::Display) -> String {

@@ -7,9 +7,9 @@ mod page;
 mod pyramid;
 
 use axum::Router;
-use axum::routing::get;
 pub use boundaries::{Boundaries, BoundariesError};
 
+use crate::route::get;
 use crate::{Console, Group, Link};
 
 const PATH: &str = "/console/map";

@@ -7,8 +7,8 @@ mod followers;
 mod record;
 
 use axum::Router;
-use axum::routing::get;
 
+use crate::route::{get, get_post};
 use crate::{Console, Group, Link};
 
 const CITIZENS: &[&str] = &["citizen"];
@@ -53,19 +53,16 @@ fn routes() -> Router<Console> {
     Router::new()
         .route("/console/me", get(record::show))
         .route("/console/me/card", get(card::show))
-        .route(
-            "/console/me/card/{card}/lost",
-            get(card::report_lost).post(card::report_lost),
-        )
+        .route("/console/me/card/{card}/lost", get_post(card::report_lost))
         .route("/console/me/accesses", get(accesses::show))
         .route("/console/me/followers", get(followers::show))
         .route(
             "/console/me/followers/{action}",
-            get(followers::change).post(followers::change),
+            get_post(followers::change),
         )
         .route("/console/me/corrections", get(corrections::own))
         .route(
             "/console/me/corrections/new",
-            get(corrections::request).post(corrections::request),
+            get_post(corrections::request),
         )
 }

@@ -3,6 +3,7 @@
 use axum::extract::Path;
 use banyan_domain::AreaCode;
 use banyan_reports::{Export, Format, Households};
+use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, ScanPersonsRequest};
 use maud::html;
@@ -322,7 +323,7 @@ impl List {
             time_ms = found.as_of.map_or(0, |it| it.commit_time_ms);
             export.learn(page, &found.persons, request).await?;
             let add = move || export.add(&found.persons).map(|()| export);
-            export = async { tokio::task::spawn_blocking(add).await? }
+            export = async { spawn_blocking(add).await? }
                 .await
                 .map_err(unwritable)?;
             download::check_size(page, export.exported as usize)?;

@@ -8,8 +8,8 @@ mod lists;
 mod scan;
 
 use axum::Router;
-use axum::routing::get;
 
+use crate::route::{get, get_post};
 use crate::{Console, Group, Link};
 
 const OFFICES: &[&str] = &["registrar", "centre"];
@@ -39,18 +39,9 @@ fn routes() -> Router<Console> {
             "/console/lists",
             get(async || crate::ui::redirect("/console/lists/residents")),
         )
-        .route("/console/lists/{name}", get(lists::show).post(lists::show))
+        .route("/console/lists/{name}", get_post(lists::show))
         .route("/console/lists/household/{person}", get(lists::household))
-        .route(
-            "/console/reports",
-            get(figures::monthly).post(figures::monthly),
-        )
-        .route(
-            "/console/reports/quality",
-            get(figures::quality).post(figures::quality),
-        )
-        .route(
-            "/console/reports/duplicates",
-            get(duplicates::show).post(duplicates::show),
-        )
+        .route("/console/reports", get_post(figures::monthly))
+        .route("/console/reports/quality", get_post(figures::quality))
+        .route("/console/reports/duplicates", get_post(duplicates::show))
 }
