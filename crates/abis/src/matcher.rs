@@ -3,7 +3,7 @@
 use banyan_abis_client::{Kind, Sample};
 use banyan_biometrics::face::{Embedding, FaceError, ModelError, Models};
 use banyan_biometrics::{ALGORITHM, Fingers, Template, VERIFY_THRESHOLD, identify_threshold};
-use banyan_card::internal as decoder;
+use banyan_card::image;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::Config;
@@ -136,7 +136,7 @@ impl Matcher {
             return Ok(Err(FACES_OFF.into()));
         };
         Ok(
-            match decoder::portrait_rgb(file)?.map(|image| models.embed(&image)) {
+            match image::portrait_rgb(file)?.map(|image| models.embed(&image)) {
                 Ok(Ok(embedding)) => Ok(embedding.to_bytes()),
                 Ok(Err(error @ FaceError::Model(_))) => return Err(Failure::internal(error)),
                 Ok(Err(reason)) => Err(reason.to_string()),
@@ -147,7 +147,7 @@ impl Matcher {
 }
 
 fn finger_template(file: &[u8]) -> Result<Result<Vec<u8>, String>, Failure> {
-    let image = decoder::fingerprint(file)?.map_err(|it| it.to_string());
+    let image = image::fingerprint(file)?.map_err(|it| it.to_string());
     let template = image.and_then(|it| Template::extract(&it).map_err(|it| it.to_string()));
     Ok(template.map(|it| it.to_bytes()))
 }

@@ -22,7 +22,7 @@ pub use operations::{
     CROP_CENTRE, check, crop_portrait, displayable, fingerprint, portrait_rgb, prepare_portrait,
 };
 
-use banyan_fingerprint::{Grey, PPI, capture, wsq};
+use banyan_fingerprint::{PPI, capture, wsq};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::portrait::Portrait;
@@ -127,29 +127,9 @@ pub enum ImageError {
     ChipShare(usize),
 }
 
-/// Checks the limits, decodes the image, and refuses one that is unfit for a card.
-pub fn check(kind: Kind, bytes: &[u8]) -> Result<Info, ImageError> {
-    flatten(operations::check(kind, bytes))
-}
-
-/// Returns the pixels of a fingerprint at 500 ppi, if it passes [`check`].
-pub fn fingerprint(bytes: &[u8]) -> Result<Grey, ImageError> {
-    flatten(operations::fingerprint(bytes))
-}
-
 /// Returns the width, the height and the WSQ file of a print at 500 ppi.
 pub fn finger_for_chip(file: &[u8], bytes_max: usize) -> Result<([u16; 2], Vec<u8>), ImageError> {
-    finger::for_chip(flatten(finger::decode(file))?, file, bytes_max)
-}
-
-/// Checks a photo and returns the JPEG to store. A file that is already a portrait is unchanged.
-pub fn prepare_portrait(bytes: &[u8]) -> Result<Vec<u8>, ImageError> {
-    flatten(operations::prepare_portrait(bytes))
-}
-
-/// Returns the pixels of a portrait, upright and scaled to at most 640 per side.
-pub fn portrait_rgb(bytes: &[u8]) -> Result<Rgb, ImageError> {
-    flatten(operations::portrait_rgb(bytes))
+    finger::for_chip(finger::decode(file).map_err(corrupt)??, file, bytes_max)
 }
 
 /// A colour image with three bytes per pixel, stored row by row from the top.
@@ -158,17 +138,6 @@ pub struct Rgb {
     pub width: usize,
     pub height: usize,
     pub pixels: Vec<u8>,
-}
-
-/// Returns a stored image and its media type for a browser. WSQ is converted to PNG.
-pub fn displayable(bytes: &[u8]) -> Result<(&'static str, Vec<u8>), ImageError> {
-    flatten(operations::displayable(bytes))
-}
-
-/// [`ImageError`] has no variant for an unavailable decoder. Without child processes, that happens
-/// only if no thread can be started for a large JPEG.
-fn flatten<T>(verdict: Verdict<T>) -> Result<T, ImageError> {
-    verdict.map_err(corrupt)?
 }
 
 /// Converts a pixel of one to four channels to RGB.

@@ -212,8 +212,10 @@ fn main() -> ExitCode {
     umask(Mode::S_IRWXG | Mode::S_IRWXO);
     // A core file would hold them too. Lowering a limit is always permitted.
     let _ = setrlimit(Resource::RLIMIT_CORE, 0, 0);
-    let parsed = shell::help::attach(Cli::command())
+    // Writing the help takes longer than most commands, so it is added only when it may be shown.
+    let parsed = Cli::command()
         .try_get_matches()
+        .or_else(|_| shell::help::attach(Cli::command()).try_get_matches())
         .and_then(|matches| Ok((Typed::of(&matches), Cli::from_arg_matches(&matches)?)));
     let (typed, cli) = match parsed {
         Ok(parsed) => parsed,

@@ -126,7 +126,7 @@ impl Link {
 }
 
 /// A request that tells the node how long the client waits.
-fn timed<T>(message: T, time: Duration) -> Request<T> {
+pub(crate) fn timed<T>(message: T, time: Duration) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(time);
     request

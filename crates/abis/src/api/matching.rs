@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use banyan_abis_client::{Kind, Sample};
 use banyan_biometrics::{Comparison, Consistency, Decision, Fingers, compare};
-use banyan_card::internal as decoder;
+use banyan_card::image;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -128,7 +128,7 @@ fn check_capture(rolled: &Fingers, prints: &[Sample], slaps: &[Sample]) -> Reply
         let sample = samples
             .iter()
             .find(|it| it.kind == Kind::Finger(position))?;
-        let verdict = decoder::fingerprint(&sample.image);
+        let verdict = image::fingerprint(&sample.image);
         verdict.map_err(|it| unavailable.set(Some(it))).ok()?.ok()
     });
     // A slap that was never decoded must not count as a mismatch.

@@ -79,7 +79,7 @@ fn scan(subject: u64, position: u8, impression: u32) -> Option<CardImage> {
 /// A grainy 480 x 640 JPEG, as `banyan card capture` makes of a photo.
 fn portrait() -> Option<Vec<u8>> {
     let (drawing, mut rng) = (
-        portrait_rgb(&synthetic::portrait(1)).ok()?,
+        portrait_rgb(&synthetic::portrait(1)).ok()?.ok()?,
         StdRng::seed_from_u64(1),
     );
     let pixels = Vec::from_iter((0..480 * 640).flat_map(|at| {

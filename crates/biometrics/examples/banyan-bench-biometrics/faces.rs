@@ -29,7 +29,7 @@ pub(crate) fn run(data: &Path, manifest: &Path) -> Result<Value> {
             let file = read(&data.join(format!("faces/images/{:03}_{pose}.jpg", sitter.subject)))?;
             sitter
                 .faces
-                .extend(models.embed(&portrait_rgb(&file)?).ok());
+                .extend(models.embed(&portrait_rgb(&file)??).ok());
         }
     }
     let everyone: Vec<_> = sitters.iter().collect();

@@ -59,12 +59,12 @@ pub(crate) fn count_accepted(directory: &Path) -> Result<Value> {
         fs::read_dir(directory).with_context(|| format!("cannot list {}", directory.display()))?
     {
         images += 1;
-        accepted += u32::from(image::fingerprint(&read(&entry?.path())?).is_ok());
+        accepted += u32::from(image::fingerprint(&read(&entry?.path())?)?.is_ok());
     }
     Ok(json!({ "images": images, "accepted": accepted }))
 }
 
 fn extract(file: &[u8]) -> Result<(Template, Grey)> {
-    let image = image::fingerprint(file)?;
+    let image = image::fingerprint(file)??;
     Ok((Template::extract(&image)?, image))
 }

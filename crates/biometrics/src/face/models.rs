@@ -110,7 +110,7 @@ mod tests {
         let data = std::env::var_os("BANYAN_TEST_DATA").expect("BANYAN_TEST_DATA is set");
         let data = Path::new(&data);
         let read = |name: &str| std::fs::read(data.join(name)).unwrap();
-        let image = |name: &str| portrait_rgb(&read(name)).unwrap();
+        let image = |name: &str| portrait_rgb(&read(name)).unwrap().unwrap();
         let models =
             Models::load(&data.join("face_models"), Path::new("face-manifest.toml")).unwrap();
         let reference: Reference =

@@ -8,7 +8,9 @@ use banyan_fingerprint::Grey;
 use banyan_fingerprint::synthetic::{print, side_by_side};
 
 fn scan(subject: u64, position: u8, impression: u32) -> Grey {
-    image::fingerprint(&synthetic::fingerprint(subject, position, impression)).unwrap()
+    image::fingerprint(&synthetic::fingerprint(subject, position, impression))
+        .unwrap()
+        .unwrap()
 }
 
 type Rolled = BTreeMap<u8, (Template, Grey)>;
@@ -118,7 +120,8 @@ fn a_hand_may_lack_fingers_lean_and_show_its_lower_joints() {
 
 #[test]
 fn a_partial_wsq_print_is_found_in_the_slap() {
-    let image = image::fingerprint(include_bytes!("../../../fingerprint/tests/synthetic.wsq"));
+    let image =
+        image::fingerprint(include_bytes!("../../../fingerprint/tests/synthetic.wsq")).unwrap();
     let mut fingers = honest([3]);
     fingers.insert(2, extracted(image.unwrap()));
     assert_eq!(check(&fingers, own), (2, 0, vec![]));

@@ -6,7 +6,7 @@ use banyan_biometrics::{Decision, Fingers, Template, VERIFY_THRESHOLD, compare};
 use banyan_card::image;
 
 fn finger(file: &[u8]) -> Option<Fingers> {
-    let (mut fingers, print) = (Fingers::default(), image::fingerprint(file).ok()?);
+    let (mut fingers, print) = (Fingers::default(), image::fingerprint(file).unwrap().ok()?);
     fingers.insert(2, Template::extract(&print).ok()?).ok()?;
     Some(fingers)
 }

@@ -55,7 +55,8 @@ fn decide(probe: &Fingers, reference: &Fingers) -> Decision {
 
 #[test]
 fn sample_images_match_only_the_same_finger() {
-    let extract = |file: &[u8]| Template::extract(&image::fingerprint(file).unwrap()).unwrap();
+    let extract =
+        |file: &[u8]| Template::extract(&image::fingerprint(file).unwrap().unwrap()).unwrap();
     let xyt = |template: &Template| -> Vec<_> {
         let convert = |m: &Minutia| {
             fprint_bozorth3::Minutia::from_xyt(m.x.into(), m.y.into(), m.degrees.into())

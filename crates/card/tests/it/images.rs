@@ -43,13 +43,13 @@ fn wsq() -> Vec<u8> {
 
 #[test]
 fn limits_apply_before_decoding() {
-    let refusal = |bytes: &[u8]| check(Kind::Portrait, bytes).unwrap_err();
+    let refusal = |bytes: &[u8]| check(Kind::Portrait, bytes).unwrap().unwrap_err();
     assert!(matches!(
         refusal(&vec![0; PHOTO_BYTES_MAX + 1]),
         ImageError::PhotoTooLarge(_)
     ));
     assert_eq!(
-        check(Kind::Fingerprint, &vec![0; BYTES_MAX + 1]),
+        check(Kind::Fingerprint, &vec![0; BYTES_MAX + 1]).unwrap(),
         Err(ImageError::TooLarge(BYTES_MAX + 1))
     );
     assert!(matches!(refusal(&wsq()), ImageError::Unsupported(_)));
@@ -76,20 +76,20 @@ fn truncation_is_refused_and_damage_never_panics() {
         (Kind::Fingerprint, wsq()),
     ] {
         let decodes = |file: &[u8]| match kind {
-            Kind::Portrait => portrait_rgb(file).is_ok(),
-            Kind::Fingerprint => check(kind, file).is_ok(),
+            Kind::Portrait => portrait_rgb(file).unwrap().is_ok(),
+            Kind::Fingerprint => check(kind, file).unwrap().is_ok(),
         };
         assert!(decodes(&file));
         for _ in 0..150 {
             let (mut damaged, at) = (file.clone(), rng.random_range(0..file.len()));
             assert!(!decodes(&file[..at]));
             damaged[at] = rng.random();
-            let _ = check(Kind::Fingerprint, &damaged);
+            let _ = check(Kind::Fingerprint, &damaged).unwrap();
         }
     }
     let ended_early = [&synthetic::portrait(1)[..2_000], &[0xff, 0xd9]].concat();
     assert_eq!(
-        check(Kind::Fingerprint, &ended_early),
+        check(Kind::Fingerprint, &ended_early).unwrap(),
         Err(ImageError::Corrupt)
     );
 }
@@ -105,7 +105,7 @@ fn a_palette_of_partial_or_too_many_colours_is_refused() {
         writer.write_image_data(&[0; 64 * 64]).unwrap();
         writer.finish().unwrap();
         let valid = bytes % 3 == 0 && bytes <= 768;
-        let refusal = portrait_rgb(&file).err();
+        let refusal = portrait_rgb(&file).unwrap().err();
         assert_eq!(refusal, (!valid).then_some(ImageError::Corrupt), "{bytes}");
     }
 }
@@ -188,7 +188,7 @@ fn synthetic_capture_is_about_240_kb() {
 fn other_images_are_not_fingerprints() {
     for file in [synthetic::portrait(1), png(200, 200, ColorType::Rgba)] {
         assert!(matches!(
-            check(Kind::Fingerprint, &file),
+            check(Kind::Fingerprint, &file).unwrap(),
             Err(ImageError::NotFingerprint(_))
         ));
     }
@@ -196,14 +196,17 @@ fn other_images_are_not_fingerprints() {
 
 #[test]
 fn wsq_is_displayed_as_an_equal_png() {
-    let (media_type, file) = displayable(&wsq()).unwrap();
+    let (media_type, file) = displayable(&wsq()).unwrap().unwrap();
     assert_eq!((media_type, &file[1..4]), ("image/png", &b"PNG"[..]));
-    assert_eq!(fingerprint(&file).unwrap(), fingerprint(&wsq()).unwrap());
+    assert_eq!(
+        fingerprint(&file).unwrap().unwrap(),
+        fingerprint(&wsq()).unwrap().unwrap()
+    );
 }
 
 #[test]
 fn the_declared_resolution_is_applied_or_refused() {
-    let print = fingerprint(&wsq()).unwrap();
+    let print = fingerprint(&wsq()).unwrap().unwrap();
     let (width, height) = (print.width(), print.height());
     let doubled = |per_metre| {
         let mut file = Vec::new();
@@ -225,11 +228,11 @@ fn the_declared_resolution_is_applied_or_refused() {
         file
     };
     assert!(matches!(
-        fingerprint(&doubled(2_835)),
+        fingerprint(&doubled(2_835)).unwrap(),
         Err(ImageError::NotFingerprint(_))
     ));
     let file = doubled(39_370);
-    assert_eq!(fingerprint(&file).unwrap(), print);
+    assert_eq!(fingerprint(&file).unwrap().unwrap(), print);
     let mut f = Fixture::new();
     f.images.fingers = vec![(2, file)];
     let package = f.produce(&person()).unwrap();
@@ -255,7 +258,9 @@ fn the_declared_resolution_is_applied_or_refused() {
     ] {
         file[13..18].copy_from_slice(&unit_and_density);
         assert_eq!(
-            check(Kind::Fingerprint, &file).map(|info| info.ppi),
+            check(Kind::Fingerprint, &file)
+                .unwrap()
+                .map(|info| info.ppi),
             expected
         );
     }

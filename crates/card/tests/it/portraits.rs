@@ -40,9 +40,9 @@ fn photos_are_cropped_and_scaled_without_distortion() {
                 160 + x as u8 % 2 * 80
             }
         });
-        let stored = prepare_portrait(&file).unwrap();
-        assert_eq!(prepare_portrait(&stored).unwrap(), stored);
-        let image = portrait_rgb(&stored).unwrap();
+        let stored = prepare_portrait(&file).unwrap().unwrap();
+        assert_eq!(prepare_portrait(&stored).unwrap().unwrap(), stored);
+        let image = portrait_rgb(&stored).unwrap().unwrap();
         assert_eq!((image.width, image.height), expected);
         let at = |x, y| image.pixels[3 * (y * image.width + x)];
         let across = (0..image.width).filter(|x| at(*x, image.height / 2) < 90);
@@ -52,7 +52,7 @@ fn photos_are_cropped_and_scaled_without_distortion() {
             width < 700 || (9..99).all(|x| at(x, 9).abs_diff(200) < 16),
             "{width}"
         );
-        assert!(prepare_portrait(&file[..file.len() / 2]).is_err());
+        assert!(prepare_portrait(&file[..file.len() / 2]).unwrap().is_err());
     }
 }
 
@@ -77,13 +77,15 @@ fn blank_and_tiny_photos_are_refused() {
         photo(480, 640, |x, y| if y > 280 { x as u8 } else { 0 }),
     ] {
         assert_eq!(
-            prepare_portrait(&file).err(),
+            prepare_portrait(&file).unwrap().err(),
             Some(ImageError::BlankPortrait)
         );
         assert!(is_never_signed(file));
     }
     for (width, height) in [(64, 64), (239, 900), (900, 319)] {
-        let refusal = prepare_portrait(&photo(width, height, |x, _| x as u8)).unwrap_err();
+        let refusal = prepare_portrait(&photo(width, height, |x, _| x as u8))
+            .unwrap()
+            .unwrap_err();
         assert_eq!(
             refusal,
             ImageError::TinyPortrait(width.into(), height.into())
@@ -95,7 +97,7 @@ fn blank_and_tiny_photos_are_refused() {
 #[test]
 fn only_baseline_jpeg_without_metadata_is_stored_printed_and_signed() {
     let (mut f, plain) = (Fixture::new(), synthetic::portrait(1));
-    assert_eq!(prepare_portrait(&plain).unwrap(), plain);
+    assert_eq!(prepare_portrait(&plain).unwrap().unwrap(), plain);
     let tagged = |at, marker| {
         [
             &plain[..at],
@@ -110,7 +112,7 @@ fn only_baseline_jpeg_without_metadata_is_stored_printed_and_signed() {
     encoder.set_progressive(true);
     encoder
         .encode(
-            &portrait_rgb(&plain).unwrap().pixels,
+            &portrait_rgb(&plain).unwrap().unwrap().pixels,
             240,
             320,
             ColorType::Rgb,
@@ -126,7 +128,7 @@ fn only_baseline_jpeg_without_metadata_is_stored_printed_and_signed() {
         progressive,
         JP2.to_vec(),
     ] {
-        let stored = prepare_portrait(&file).unwrap();
+        let stored = prepare_portrait(&file).unwrap().unwrap();
         f.images.portrait = file;
         let package = f.produce(&person()).unwrap();
         for output in [
@@ -148,15 +150,19 @@ fn jpeg_2000_survives_damage() {
     };
     let start = find(0x4f);
     assert_eq!(
-        prepare_portrait(&JP2[start..]).unwrap(),
-        prepare_portrait(JP2).unwrap()
+        prepare_portrait(&JP2[start..]).unwrap().unwrap(),
+        prepare_portrait(JP2).unwrap().unwrap()
     );
     let mut rng = StdRng::seed_from_u64(1);
     for _ in 0..200 {
-        assert!(portrait_rgb(&JP2[start..rng.random_range(start..JP2.len())]).is_err());
+        assert!(
+            portrait_rgb(&JP2[start..rng.random_range(start..JP2.len())])
+                .unwrap()
+                .is_err()
+        );
         let mut damaged = JP2.to_vec();
         damaged[rng.random_range(0..find(0x93) + 20)] = rng.random();
-        if let Ok(image) = portrait_rgb(&damaged) {
+        if let Ok(image) = portrait_rgb(&damaged).unwrap() {
             assert_eq!(image.pixels.len(), 3 * image.width * image.height);
         }
     }
@@ -168,12 +174,20 @@ fn dataset_real_portraits_are_accepted_even_at_a_third_of_their_brightness() {
     for entry in std::fs::read_dir(variable("BANYAN_TEST_DATA").unwrap() + "/faces/images").unwrap()
     {
         let (file, mut dark) = (std::fs::read(entry.unwrap().path()).unwrap(), Vec::new());
-        let pixels = Vec::from_iter(portrait_rgb(&file).unwrap().pixels.iter().map(|it| it / 3));
+        let pixels = Vec::from_iter(
+            portrait_rgb(&file)
+                .unwrap()
+                .unwrap()
+                .pixels
+                .iter()
+                .map(|it| it / 3),
+        );
         Encoder::new(&mut dark, 80)
             .encode(&pixels, 480, 640, ColorType::Rgb)
             .unwrap();
         prepare_portrait(&file)
-            .and(prepare_portrait(&dark))
+            .unwrap()
+            .and(prepare_portrait(&dark).unwrap())
             .unwrap();
     }
 }

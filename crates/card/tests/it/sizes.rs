@@ -64,6 +64,7 @@ fn a_large_scan_is_cropped_around_its_ridges() {
     let ink = |file| {
         image::fingerprint(file)
             .unwrap()
+            .unwrap()
             .pixels()
             .iter()
             .filter(|it| **it < 128)

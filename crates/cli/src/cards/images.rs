@@ -6,7 +6,6 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use banyan_card::image::{self, Kind};
-use banyan_card::internal as decoder;
 use banyan_domain::Text;
 use banyan_domain::cards::{ImagePosition, MissingReason};
 use banyan_issuance::{images, requests};
@@ -98,7 +97,7 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     let pin = input::pin(&entry.pin)?;
     let mut faults = Faults::default();
     let directory = arguments.images.as_deref();
-    let crop = arguments.crop.unwrap_or(decoder::CROP_CENTRE);
+    let crop = arguments.crop.unwrap_or(image::CROP_CENTRE);
     let files = directory.map_or(Ok(Vec::new()), |it| {
         read_cropped_images(it, "--images", Some(crop), &mut faults)
     })?;
@@ -220,8 +219,8 @@ pub(crate) fn read_image(
 ) -> Result<io::Result<Vec<u8>>, Failure> {
     let is_portrait = position == ImagePosition::Portrait;
     let verdict = match read_file(path, is_portrait) {
-        Ok(file) if is_portrait => decoder::prepare_portrait(&file),
-        Ok(file) => decoder::check(Kind::Fingerprint, &file).map(|it| it.map(|_| file)),
+        Ok(file) if is_portrait => image::prepare_portrait(&file),
+        Ok(file) => image::check(Kind::Fingerprint, &file).map(|it| it.map(|_| file)),
         Err(error) => return Ok(Err(error)),
     };
     let verdict = verdict.map_err(|error| Failure::because(Exit::Unavailable, &error))?;
@@ -230,7 +229,7 @@ pub(crate) fn read_image(
 
 fn read_portrait(path: &Path, crop: u8) -> Result<io::Result<Vec<u8>>, Failure> {
     let verdict = match read_file(path, true) {
-        Ok(file) => decoder::crop_portrait(&file, crop),
+        Ok(file) => image::crop_portrait(&file, crop),
         Err(error) => return Ok(Err(error)),
     };
     let verdict = verdict.map_err(|error| Failure::because(Exit::Unavailable, &error))?;

@@ -112,8 +112,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Status { wait } => wait,
         Command::Rotate { dry_run: true, .. } => false,
         Command::Rotate { .. }
-            if shape.nodes.iter().all(|it| !it.encrypted)
-                && shape.failed.values().all(|it| it == TOO_OLD) =>
+            if shape.nodes.iter().all(|it| !it.encrypted) && shape.failed.is_empty() =>
         {
             return Err(Failure::usage(format!(
                 "there is no key to rotate{}",

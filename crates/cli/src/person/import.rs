@@ -271,7 +271,7 @@ impl From<&import::Reject> for Listed {
         Self {
             line: reject.line,
             form_number: reject.form.clone(),
-            field: crate::person::import::rejects::field_name(reject),
+            field: rejects::field_name(reject),
             reason: reject.reason.clone(),
             code: reject.code.clone(),
         }

@@ -46,7 +46,7 @@ pub(crate) enum Command {
     /// List all persons, or filter by PIN province, administrative unit or household
     Scan(Scan),
     /// Write residents to a workbook, a CSV file or a QCVN 109 XML file
-    Export(crate::person::export::Export),
+    Export(export::Export),
     /// As an agency, read or verify the fields that a purpose allows
     Query(Box<crate::sharing::query::Query>),
 }
@@ -165,7 +165,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::History(arguments) => history(global, arguments).await,
         Command::Correct(arguments) => correct::run(global, *arguments).await,
         Command::Query(query) => Box::pin(crate::sharing::query::run(global, *query)).await,
-        Command::Export(export) => Box::pin(crate::person::export::run(global, export)).await,
+        Command::Export(export) => Box::pin(export::run(global, export)).await,
         Command::Void(void) => crate::mistakes::void::run(global, void).await,
         Command::Revert(revert) => revert.run(global).await,
         Command::Scan(arguments) => scan(global, arguments).await,

@@ -227,7 +227,7 @@ fn the_heads_wife_may_not_decide_about_a_listed_child() {
     let sent = list.0.send_line(
         "RecordDeath; pin: of person 3; died: DECEASED 2026-02-01; as: centre named at@central",
     );
-    let denial = policy::Denial::OwnAffair;
+    let denial = law::policy::Denial::OwnAffair;
     assert_eq!(sent.outcome.result, Err(Rejection::NotAllowed { denial }));
 }
 

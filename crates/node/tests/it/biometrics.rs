@@ -279,8 +279,11 @@ fn dataset_real_second_impressions_stop_a_second_identity_and_pass_a_renewal() {
                     .into();
         }
         for (slap, fingers) in [(8, [0, 1, 2, 3]), (9, [7, 6, 5, 4])] {
-            let prints =
-                fingers.map(|at| banyan_card::image::fingerprint(&images[at].content).unwrap());
+            let prints = fingers.map(|at| {
+                banyan_card::image::fingerprint(&images[at].content)
+                    .unwrap()
+                    .unwrap()
+            });
             images[slap].content = wsq::encode(&side_by_side(&prints), 150_000).unwrap().into();
         }
         images

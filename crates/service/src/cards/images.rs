@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use banyan_card::image::{self, DecoderUnavailable, Kind};
-use banyan_card::internal as decoder;
-use banyan_domain::cards::{Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition};
+use banyan_domain::cards::{
+    Card, CardId, CardRule, CardStep, CardView as _, Hash, ImagePosition, have_images_expired,
+};
 use banyan_domain::registers::attachments::AttachmentStep;
 use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{Command, Envelope, Rejection, Role, View as _};
@@ -28,7 +29,7 @@ use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
 /// Keeps requests that wait for a decoder off the blocking threads.
-static DECODERS: Semaphore = Semaphore::const_new(decoder::DECODERS_MAX);
+static DECODERS: Semaphore = Semaphore::const_new(image::DECODERS_MAX);
 
 /// Logs the cause, usually a lack of memory or processes, and asks the caller to retry.
 pub fn decoder_error(error: DecoderUnavailable) -> ErrorDetail {
@@ -200,11 +201,11 @@ fn validate(images: &[v1::CardImage]) -> Result<Vec<(ImagePosition, Hash, Bytes)
             continue;
         };
         let stored = if position == ImagePosition::Portrait {
-            decoder::prepare_portrait(&image.content)
+            image::prepare_portrait(&image.content)
                 .map_err(decoder_error)?
                 .map(Bytes::from)
         } else {
-            decoder::check(Kind::Fingerprint, &image.content)
+            image::check(Kind::Fingerprint, &image.content)
                 .map_err(decoder_error)?
                 .map(|_| image.content.clone())
         };
@@ -297,8 +298,10 @@ pub(crate) async fn get_card_images(
             "only the centre may read the images of a closed application",
         ));
     }
-    let expired = |view: &_| banyan_domain::cards::have_images_expired(view, &card);
-    if viewer.reading.read(expired)? {
+    if viewer
+        .reading
+        .read(|view| have_images_expired(view, &card))?
+    {
         let text = "the application's images were deleted at the end of their retention period";
         return Err(ErrorDetail::new(Code::ImageNotStored, text));
     }

@@ -17,7 +17,7 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
             )
         })
         .collect();
-    let mut counts = resident_counts(view, &Area::country()).unwrap();
+    let mut counts = view.resident_counts(&Area::country()).unwrap();
     counts.retain(|(_, residents)| *residents > 0);
     assert_eq!(counts, counted);
     let list = view.units().unwrap().on(CalendarDate::in_viet_nam(

@@ -8,9 +8,7 @@ use banyan_domain::{
     CalendarDate, Command, FeatureLevel, Features, Locality, PersonId, PersonName, Place,
     Timestamp, View as _, WardCode,
 };
-use banyan_storage::{
-    EntryKind, Guest, ReadView, StateEntry, StoreOptions, Stores, UpgradeStep, guest_localities,
-};
+use banyan_storage::{EntryKind, Guest, ReadView, StateEntry, StoreOptions, Stores, UpgradeStep};
 
 use crate::fixture::{append, open, open_with, options, run};
 use crate::install::{install, transfer};
@@ -212,7 +210,7 @@ fn a_capped_node_stops_before_the_first_step_and_continues_without_the_cap() {
 
 /// Reads the index one entry at a time, and finds every stay from before and after the migration.
 fn assert_guests_are_indexed(view: &ReadView) {
-    let places = guest_localities(view, &Area::country()).unwrap();
+    let places = view.guest_localities(&Area::country()).unwrap();
     let [first, last] = [1970, 2300].map(|year| CalendarDate::new(year, 1, 1).unwrap());
     let [residents, guests] = [None, Some(first..=last)].map(|days| {
         let next = |after| {

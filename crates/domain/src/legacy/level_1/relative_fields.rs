@@ -108,7 +108,8 @@ pub(crate) fn forget(
         let mut held = version.links.iter().rev();
         let next = held.find(|link| link.tie == tie && link.holds());
         let next = next.map(|link| work.record(link.person)).transpose()?;
-        Arc::make_mut(&mut version.data).legal_representative = next.as_ref().map(of);
+        Arc::make_mut(&mut version.data).legal_representative =
+            next.as_ref().map(PersonVersion::as_relative);
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_abis_client::{Kind, Sample};
-use banyan_card::{image, internal as decoder};
+use banyan_card::image;
 use banyan_domain::PersonId;
 use banyan_domain::cards::{CardView as _, ImagePosition};
 use banyan_domain::values::{Fault, FaultReason, reasons};
@@ -45,7 +45,7 @@ pub(crate) async fn probe(images: &[v1::CardImage]) -> Result<Vec<Sample>> {
             {
                 Some(reasons::PRINT_TWICE.to_owned())
             } else {
-                let checked = decoder::check(image::Kind::Fingerprint, &image.content);
+                let checked = image::check(image::Kind::Fingerprint, &image.content);
                 if let Err(error) = checked.map_err(decoder_error)? {
                     faults.add(format!("images[{at}]"), &error);
                 }

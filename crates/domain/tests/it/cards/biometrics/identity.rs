@@ -96,7 +96,7 @@ fn a_confirmed_duplicate_stops_a_later_file_until_the_centre_resolves_it() {
     retention::keep_for(&mut registry, 1).unwrap();
     registry.now.0 += 2 * 86_400_000;
     registry.register("1991-01-01");
-    assert!(banyan_domain::cards::have_images_expired(&registry.view, &registry.card(2)).unwrap());
+    assert!(have_images_expired(&registry.view, &registry.card(2)).unwrap());
     assert_eq!(registry.step(Approve), Err(FindingUnresolved));
 
     // The person who was matched is not stopped.
