@@ -19,6 +19,7 @@ use super::batch::Changes;
 use super::markers::encode_features;
 use super::offices::OfficeWriter;
 use super::records::Records;
+use super::reservations::Series;
 use super::schema::{self, Family};
 use super::view::StateView;
 use super::work::{Before, WorkWriter};
@@ -63,6 +64,9 @@ impl UpgradeStep {
         let migrated = total.min(done + u64::from(self.records));
         let first =
             done + 1 + u64::from(migrated > done && planted(SeededBug::MigrationSkipsRecord));
+        // A restore reserves a million keys, and none of them has a record.
+        let reserved = view.reserved(Series::Persons)?;
+        let first = reserved.at_or_after(first).min(migrated + 1);
         let mutations = migrate_to(target, view, position, first..migrated + 1)?;
         if target == FeatureLevel::RELEASE_0_3 {
             view.migrate_guests(first..migrated + 1, &mutations, changes)?;
