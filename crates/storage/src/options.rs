@@ -307,13 +307,21 @@ impl StoreOptions {
 
     /// The state: what holds for the database and for all families. WAL off by the writer, atomic flush.
     pub(crate) fn state_database(&self, shared: &Shared) -> Options {
+        self.state_with("", shared)
+    }
+
+    /// `more` holds further options in RocksDB's syntax, each after a semicolon.
+    fn state_with(&self, more: &str, shared: &Shared) -> Options {
         // A memtable resumes its search where it last inserted a key with the same tag, and an
         // iterator uses prefix filters only if it asks to. These options have no setters, and
         // parsing must come first because it drops what the options keep alive.
-        let parsed = Options::default().get_options_from_string(
-            "memtable_insert_with_hint_prefix_extractor=fixed:1;prefix_seek_opt_in_only=true",
+        let parsed = Options::default().get_options_from_string(format!(
+            "memtable_insert_with_hint_prefix_extractor=fixed:1;prefix_seek_opt_in_only=true{more}"
+        ));
+        let mut options = self.common(
+            parsed.expect("the linked RocksDB has these options"),
+            shared,
         );
-        let mut options = self.common(parsed.expect("the linked RocksDB has both options"), shared);
         options.set_atomic_flush(true);
         if self.bulk {
             options.set_max_subcompactions(self.background_threads);
@@ -381,7 +389,10 @@ impl StoreOptions {
 
     /// Keys that grow, read by scans and by reverse order.
     fn state_growing(&self, shared: &Shared) -> Options {
-        let mut options = self.state_database(shared);
+        // By default RocksDB rewrites each table of the last level once no snapshot needs its
+        // sequence numbers, to drop what was overwritten or deleted. Here nothing is, so the delay
+        // is the longest there is: 136 years.
+        let mut options = self.state_with(";bottommost_file_compaction_delay=4294967295", shared);
         options.set_block_based_table_factory(&Self::table(shared, false));
         // The same at all levels: files that do not overlap then move down without being written again. RocksDB never moves a file
         // to a level of another compression, and looks for such files in level 0 only where no compression is set by level.

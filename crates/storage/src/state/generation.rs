@@ -10,7 +10,7 @@ use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, ReadOptions, Snapshot};
 use self_cell::self_cell;
 
 use super::recent::Recent;
-use super::schema::{Family, GROWING};
+use super::schema::Family;
 use crate::fault::Fault;
 use crate::files;
 use crate::lock::Hold;
@@ -18,9 +18,6 @@ use crate::options::{Shared, StoreOptions};
 use crate::stores::OpenError;
 
 const POINTER: &str = "CURRENT";
-
-/// Seconds; RocksDB's name for it. It has no setter in Rust.
-const REWRITE_DELAY: &str = "bottommost_file_compaction_delay";
 
 /// One opened state database.
 pub(crate) struct Generation {
@@ -58,13 +55,6 @@ impl Generation {
         let db = DB::open_cf_descriptors(&database, &directory, families(options, shared))?;
         if is_damaged {
             set_compactions(&db, false)?;
-        }
-        for family in GROWING {
-            if let Some(handle) = db.cf_handle(family.name()) {
-                // By default RocksDB writes every file that has reached the last level once more as soon as no snapshot needs the sequence
-                // numbers in it, for the sake of what was overwritten or deleted. Here nothing is. The longest delay there is: 136 years.
-                db.set_options_cf(handle, &[(REWRITE_DELAY, "4294967295")])?;
-            }
         }
         Ok(Self {
             recent: Recent::new(&db, options.block_cache_bytes / 4),
