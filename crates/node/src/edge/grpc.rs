@@ -6,7 +6,7 @@ mod pacing;
 mod router;
 mod unary;
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 pub use banyan_service::MESSAGE_BYTES_MAX;
 use banyan_service::Service;
@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tonic::service::{LayerExt as _, Routes};
 use tonic_health::pb::health_server::{Health, HealthServer};
+use tonic_reflection::server::Builder;
 use tower::util::MapResponseLayer;
 
 use super::acceptor::Connection;
@@ -33,39 +34,13 @@ pub struct GrpcParts<H: Health> {
     pub gate: Arc<Gate>,
 }
 
-/// Why the gRPC edge could not be set up or ended by itself.
-#[derive(Debug, thiserror::Error)]
-pub enum GrpcError {
-    /// The descriptors for reflection are not usable: a fault of the build.
-    #[error("cannot set up gRPC reflection")]
-    Reflection(#[from] tonic_reflection::server::Error),
-    /// The embedded descriptors do not decode: a fault of the build.
-    #[error("cannot decode the descriptors of the services")]
-    Descriptors(#[from] prost::DecodeError),
-    /// The server ended by itself.
-    #[error("the gRPC server ended")]
-    Server(#[from] tonic::transport::Error),
-}
-
 /// Serves connections until `stop`, then lets running requests end.
-///
-/// # Errors
-/// [`GrpcError`] when the services cannot be set up.
-pub async fn serve<H: Health>(
-    parts: GrpcParts<H>,
-    connections: mpsc::Receiver<Connection>,
-    stop: CancellationToken,
-) -> Result<(), GrpcError> {
-    serve_with(parts, None, connections, stop).await
-}
-
-/// [`serve`], also for callers with tokens.
-pub(crate) async fn serve_with<H: Health>(
+pub(crate) async fn serve<H: Health>(
     parts: GrpcParts<H>,
     tokens: Option<Arc<Tokens>>,
     connections: mpsc::Receiver<Connection>,
     stop: CancellationToken,
-) -> Result<(), GrpcError> {
+) {
     // Contexts list only gRPC endpoints, so health checks tell clients where the console is.
     let facts = &parts.service.facts;
     let node = facts.topology.node(&facts.name);
@@ -78,21 +53,23 @@ pub(crate) async fn serve_with<H: Health>(
         }
         response
     });
-    let public = public_descriptors()?;
-    let reflection = tonic_reflection::server::Builder::configure()
-        .register_file_descriptor_set(public.clone())
-        .build_v1()?;
-    let reflection_alpha = tonic_reflection::server::Builder::configure()
-        .register_file_descriptor_set(public)
-        .build_v1alpha()?;
-    let standard = Routes::new(health.named_layer(parts.health))
-        .add_service(reflection)
-        .add_service(reflection_alpha)
-        .prepare();
+    let health = Routes::new(health.named_layer(parts.health)).prepare();
     let service = Arc::new(parts.service);
-    let service = Gated::new(parts.gate, tokens, router::Router { service, standard });
+    let service = Gated::new(parts.gate, tokens, router::Router { service, health });
     connections::serve(service, connections, stop).await;
-    Ok(())
+}
+
+/// Both versions of reflection. They are built at the first call: that would be a fifth of a start.
+fn reflection() -> Routes {
+    const VALID: &str = "the embedded descriptors are valid";
+    static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
+        let public = public_descriptors().expect(VALID);
+        let builder = || Builder::configure().register_file_descriptor_set(public.clone());
+        Routes::new(builder().build_v1().expect(VALID))
+            .add_service(builder().build_v1alpha().expect(VALID))
+            .prepare()
+    });
+    ROUTES.clone()
 }
 
 /// The descriptors that operators may see: those of the public packages, and of health. Peers' messages stay out.

@@ -367,11 +367,8 @@ impl Node {
         let client_tls = self.certificates.grpc.clone();
         let connections = self.accept(&gate, "client", asynchronous("client", client)?, client_tls);
         let stop = self.edge_stop.clone();
-        self.edge_tasks.spawn(async move {
-            if let Err(error) = grpc::serve_with(grpc_parts, tokens, connections, stop).await {
-                tracing::error!(error = crate::logging::chain(&error), "the gRPC edge ended");
-            }
-        });
+        self.edge_tasks
+            .spawn(grpc::serve(grpc_parts, tokens, connections, stop));
 
         let http_parts = self.http_parts(parts, service.clone());
         let http_tls = self.certificates.http.clone();

@@ -28,8 +28,7 @@ const FRAME_BYTES: usize = 32 << 10;
 #[derive(Clone)]
 pub(super) struct Router {
     pub(super) service: Arc<Service>,
-    /// Health and reflection.
-    pub(super) standard: Routes,
+    pub(super) health: Routes,
 }
 
 impl tower::Service<http::Request<Body>> for Router {
@@ -52,8 +51,10 @@ impl tower::Service<http::Request<Body>> for Router {
                 bounded::decode(Reader::copying(&bytes))
             });
             Box::pin(async move { Ok(server.streaming(handler, request).await) })
+        } else if path.starts_with("/grpc.reflection.") {
+            Box::pin(tower::Service::call(&mut super::reflection(), request))
         } else {
-            Box::pin(tower::Service::call(&mut self.standard, request))
+            Box::pin(tower::Service::call(&mut self.health, request))
         }
     }
 }
