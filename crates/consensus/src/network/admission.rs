@@ -10,9 +10,7 @@ use banyan_wire::identity::{PermittedRole, Subject};
 use tonic::{Request, Status};
 
 use crate::{
-    network::{
-        fence::Fence, final_refusal::FinalRefusal, links::Links, tls::identity_of_certificate,
-    },
+    network::{fence::Fence, final_refusal::FinalRefusal, incoming::Info, links::Links},
     state::Retired,
     types::{Membership, Vote},
 };
@@ -89,14 +87,10 @@ impl Admission {
 
     /// The peer that made this request, from the certificate of its connection.
     pub(crate) fn identify<T>(&self, request: &Request<T>) -> Result<Peer, Status> {
-        let certificates = request.peer_certs();
-        let Some(first) = certificates
-            .as_ref()
-            .and_then(|certificates| certificates.first())
-        else {
+        let Some(Info(identity)) = request.extensions().get::<Info>() else {
             return Err(self.refuse("the connection has no certificate"));
         };
-        let Ok(identity) = identity_of_certificate(first) else {
+        let Some(identity) = identity else {
             return Err(self.refuse("the certificate contains no Banyan identity"));
         };
         match identity.subject {

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use banyan_wire::identity::Subject;
+use banyan_wire::identity::{Identity, Subject};
 use futures::{Stream, StreamExt as _};
 use openraft_rt::AsyncRuntime;
 use tokio::{
@@ -10,7 +10,6 @@ use tokio::{
     sync::OwnedSemaphorePermit,
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
-use tonic::transport::server::Connected;
 
 use crate::network::{
     Reloadable,
@@ -72,8 +71,9 @@ pub(crate) fn connections<R: AsyncRuntime>(
     })
 }
 
-/// What a call on a peer's connection carries: its certificates.
-type Info = <TlsStream<TcpStream> as Connected>::ConnectInfo;
+/// What each call on a peer's connection carries: the identity in its certificate, if there is one.
+#[derive(Clone, Debug)]
+pub(crate) struct Info(pub(crate) Option<Arc<Identity>>);
 
 /// The connection, if its node has a place for it: it counts among those of its node while it is open.
 fn admitted(
@@ -86,8 +86,10 @@ fn admitted(
         .and_then(|certificates| certificates.first())
         .and_then(|first| identity_of_certificate(first).ok());
     // Whoever is no peer is told so by the service.
-    let identity = identity.filter(|identity| identity.cluster.as_str() == cluster);
-    let node = match identity.map(|identity| identity.subject) {
+    let ours = identity
+        .as_ref()
+        .filter(|identity| identity.cluster.as_str() == cluster);
+    let node = match ours.map(|identity| &identity.subject) {
         Some(Subject::Peer { node, .. }) => node.get(),
         _ => 0,
     };
@@ -98,7 +100,7 @@ fn admitted(
             "a node has too many connections; a further one is closed"
         );
     }
-    let info = stream.connect_info();
+    let info = Info(identity.map(Arc::new));
     Some(Accepted::new(stream, info, place.ok()?))
 }
 
