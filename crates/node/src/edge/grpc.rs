@@ -59,7 +59,7 @@ pub(crate) async fn serve<H: Health>(
     connections::serve(service, connections, stop).await;
 }
 
-/// Both versions of reflection. They are built at the first call: that would be a fifth of a start.
+/// Both versions of reflection. Built at the first call, because building them slows the start.
 fn reflection() -> Routes {
     const VALID: &str = "the embedded descriptors are valid";
     static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
