@@ -1,7 +1,8 @@
 //! Compares JSON output with what `banyan schema` prints.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 
 use serde_json::{Value, json};
 
@@ -16,13 +17,18 @@ pub(crate) struct Schema {
 
 impl Schema {
     pub(crate) fn of(command: &str) -> Self {
-        let printed = crate::banyan(Path::new("."), &["schema", "--", command], "");
-        assert!(
-            printed.status.success(),
-            "add `{command}` to commands/schema.rs"
-        );
+        static KNOWN: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
+        let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+        let document = known.entry(command.to_owned()).or_insert_with(|| {
+            let printed = crate::banyan(Path::new("."), &["schema", "--", command], "");
+            assert!(
+                printed.status.success(),
+                "add `{command}` to commands/schema.rs"
+            );
+            crate::json(&printed)
+        });
         Self {
-            document: crate::json(&printed),
+            document: document.clone(),
             allow_missing: false,
         }
     }
