@@ -24,6 +24,9 @@ use crate::http;
 
 const NODE: &str = "central-1";
 const WITHIN: Duration = Duration::from_secs(60);
+/// Strides for [`reads`]. They are odd, because histories and residences alternate.
+const ALL: usize = 1;
+const SOME: usize = 9;
 /// Keys whose values change with the log position or the date. They must still be present.
 const CHANGING: [&str; 7] = [
     "ages",
@@ -50,7 +53,7 @@ async fn released_data_is_served_unchanged_and_accepts_writes() {
     for release in RELEASES {
         let fixture = Fixture::unpack(release, false);
         let _cluster = fixture.start().await;
-        assert_same_records(release, &fixture.desk);
+        assert_same_records(release, &fixture.desk, ALL);
 
         // This changes the registry and stops the node, so it comes last.
         assert_commands_keep_their_shapes(release, &fixture.desk);
@@ -76,7 +79,7 @@ async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
             assert!(report.lines().any(is_row), "{repair}: {report}");
         }
         assert_eq!(after["level"], before["latest_level"]);
-        assert_same_records_with_families(release, desk);
+        assert_same_records_with_families(release, desk, ALL);
         // Both are stored with an eth: one in the checkpoint, one in the log tail.
         for born in ["1985-06-01", "1985-06-02"] {
             let find = "banyan --as centre@central person find --name 'Đinh Văn Đức'";
@@ -88,18 +91,33 @@ async fn released_data_is_unchanged_by_an_upgrade_and_accepts_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn released_backups_verify_and_restore_everything() {
-    for release in &RELEASES[1..] {
-        let fixture = Fixture::unpack(release, true);
-        fixture.lose_data();
-        assert_same_answers(release, "backup.jsonl", &fixture.desk);
-        let _cluster = fixture.restore("").await;
-        assert_same_records(release, &fixture.desk);
-    }
+async fn released_backups_verify_and_restore() {
+    verify_and_restore(SOME).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_log_archives_continue_through_an_upgrade() {
+    upgrade_and_restore(SOME).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn restored_releases_answer_every_recorded_read() {
+    verify_and_restore(ALL).await;
+    upgrade_and_restore(ALL).await;
+}
+
+async fn verify_and_restore(stride: usize) {
+    for release in &RELEASES[1..] {
+        let fixture = Fixture::unpack(release, true);
+        fixture.lose_data();
+        assert_same_answers(&recordings(release, "backup.jsonl"), &fixture.desk);
+        let _cluster = fixture.restore("").await;
+        assert_same_records(release, &fixture.desk, stride);
+    }
+}
+
+async fn upgrade_and_restore(stride: usize) {
     for release in &RELEASES[1..] {
         let fixture = Fixture::unpack(release, true);
         let (mut cluster, desk) = (fixture.start().await, &fixture.desk);
@@ -112,7 +130,7 @@ async fn released_log_archives_continue_through_an_upgrade() {
         let _cluster = fixture.restore("").await;
         let status = crate::upgrade::status(desk, 0);
         assert_eq!(status["level"], status["latest_level"]);
-        assert_same_records_with_families(release, desk);
+        assert_same_records_with_families(release, desk, stride);
     }
 }
 
@@ -296,11 +314,23 @@ fn read(path: &Path) -> String {
     fs::read_to_string(path).unwrap()
 }
 
-/// Every read gives the release's answer, and `banyan verify` finds nothing. Can be repeated.
-fn assert_same_records(release: &Release, desk: &Desk) {
-    assert_same_answers(release, "reads.jsonl", desk);
+/// The reads give the release's answers, and `banyan verify` finds nothing. Can be repeated.
+fn assert_same_records(release: &Release, desk: &Desk, stride: usize) {
+    assert_same_answers(&reads(release, stride), desk);
     let verified = desk.types("banyan verify --json").ends_with(0);
     assert_eq!(verified.answer("verify")["breaches_total"], 0);
+}
+
+/// The recorded reads, with one in `stride` of the two that were repeated for every person.
+fn reads(release: &Release, stride: usize) -> Vec<Value> {
+    let (mut reads, mut repeats) = (recordings(release, "reads.jsonl"), (0..stride).cycle());
+    reads.retain(|recorded| {
+        let command = recorded["command"].as_str().unwrap();
+        let is_repeated = command.contains(" residence get ")
+            || command.contains(" person history ") && !command.contains("--compare");
+        !is_repeated || repeats.next() == Some(0)
+    });
+    reads
 }
 
 /// Returns recorded commands. `card stats` lists the calendar only from the current year on, so
@@ -359,11 +389,11 @@ fn remove_pin_tasks(new: &mut Value) {
 }
 
 /// Like [`assert_same_records`], after the migration has added versions that link families.
-fn assert_same_records_with_families(release: &Release, desk: &Desk) {
+fn assert_same_records_with_families(release: &Release, desk: &Desk, stride: usize) {
     let counts_emigrants = release.0 < "format-13";
     let is_before_level_4 = release.0 < "format-14";
     let mut linked = 0;
-    for recorded in recordings(release, "reads.jsonl") {
+    for recorded in reads(release, stride) {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
@@ -449,9 +479,9 @@ fn remove_linking(old: &Value, new: &mut Value) -> usize {
     }
 }
 
-fn assert_same_answers(release: &Release, file: &str, desk: &Desk) {
-    for recorded in recordings(release, file) {
-        let mut output = rerun(desk, &recorded);
+fn assert_same_answers(recordings: &[Value], desk: &Desk) {
+    for recorded in recordings {
+        let mut output = rerun(desk, recorded);
         remove_take_backs(&recorded["output"], &mut output);
         let place = format!("{}: ", recorded["command"]);
         assert_same_values(&recorded["output"], &output, &place);
