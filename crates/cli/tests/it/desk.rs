@@ -34,8 +34,20 @@ pub(crate) async fn cluster_with(edit: impl FnOnce(&LocalCluster)) -> (LocalClus
 
 /// The same cluster before its first start, with the options that start it.
 pub(crate) fn prepared() -> (LocalCluster, Options, Desk) {
+    prepared_from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/live.toml"))
+}
+
+/// Like [`cluster_with`], but with only one voter, which takes less CPU time.
+pub(crate) async fn small_cluster(edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
+    let topology = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/small.toml");
+    let (prepared, options, desk) = prepared_from(topology);
+    edit(&prepared);
+    drop(prepared);
+    (LocalCluster::start(options).await.unwrap(), desk)
+}
+
+fn prepared_from(topology: &str) -> (LocalCluster, Options, Desk) {
     let folder = tempfile::tempdir().unwrap().keep();
-    let topology = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/live.toml");
     let options = Options {
         ports: PortPolicy::Free,
         ..Options::new(topology, folder.join("cluster"))

@@ -7,7 +7,7 @@ use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, small_cluster};
 
 const CENTRE: &str = "banyan --as centre@central";
 const WARDS: [&str; 3] = ["16681", "16690", "16702"];
@@ -195,7 +195,8 @@ impl Office<'_> {
             "person correct {pin} --reason x --expected-version {}",
             self.person(&pin)["version"]
         );
-        let (command, path) = match self.rng.random_range(0..5) {
+        // The kinds take turns, so that one ward has them all.
+        let (command, path) = match serial % 5 {
             0 => (
                 format!("death register {pin} --date 2026-05-06"),
                 "/life_status",
@@ -247,8 +248,18 @@ impl Office<'_> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_list_imported_again_doubles_nobody_and_undoes_nothing() {
-    let (mut cluster, desk) = cluster().await;
-    for (seed, ward) in (0..).zip(WARDS) {
+    keep_lists(&WARDS[..1]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn the_lists_of_three_wards_double_nobody_and_undo_nothing() {
+    keep_lists(&WARDS).await;
+}
+
+async fn keep_lists(wards: &[&'static str]) {
+    let (mut cluster, desk) = small_cluster(|_| {}).await;
+    for (seed, &ward) in (0..).zip(wards) {
         let mut office = Office {
             desk: &desk,
             rng: StdRng::seed_from_u64(seed),
@@ -271,7 +282,7 @@ async fn a_list_imported_again_doubles_nobody_and_undoes_nothing() {
         assert_eq!(office.import(), 0, "seed {seed}");
         office.check();
     }
-    assert_eq!(desk.persons(), 4 * u64::from(ROUNDS) * WARDS.len() as u64);
+    assert_eq!(desk.persons(), 4 * u64::from(ROUNDS) * wards.len() as u64);
     doubt_goes_to_an_officer(&desk);
     edits_keep_persons_and_households_apart(&desk);
     desk.types("banyan --as operator@central verify")

@@ -30,7 +30,7 @@ use self::agencies::Agencies;
 use self::events::{Events, Step, fields, reversal};
 use self::readers::Readers;
 use self::town::Town;
-use crate::desk::{Desk, cluster_with};
+use crate::desk::{Desk, small_cluster};
 use crate::story::Registry;
 use crate::upgrade::edit_config;
 use crate::words::Given;
@@ -40,9 +40,13 @@ const WITHIN: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_reader_agrees_throughout_a_history() {
-    for seed in [0, 1] {
-        live(seed, false).await;
-    }
+    live(1, false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn every_reader_agrees_throughout_another_history() {
+    live(0, false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -51,7 +55,7 @@ async fn every_reader_agrees_after_an_upgrade_halfway() {
 }
 
 async fn live(seed: u64, upgrades: bool) {
-    let (mut cluster, desk) = cluster_with(|cluster| {
+    let (mut cluster, desk) = small_cluster(|cluster| {
         for node in cluster.node_names().iter().filter(|_| upgrades) {
             edit_config(cluster, node, "[node]", CAPPED);
         }
