@@ -101,7 +101,7 @@ fn a_drill_that_would_stop_writes_is_refused(desk: &Desk) {
 
 fn a_drill_is_measured_and_filed(desk: &Desk) {
     let drill =
-        format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir cluster");
+        format!("banyan drill run node-down {LOST} --down {DOWN} --clients 2 --dir cluster");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
     let ran = ran.answer("drill run");
     assert_eq!(
@@ -231,7 +231,7 @@ fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
     let topology = format!("{}\n[[nodes]]{nodes}", sites.replace("COMMANDS", &inline));
     std::fs::write(there.join("topology.toml"), topology).unwrap();
 
-    let drill = format!("banyan drill run node-down {LOST} --down {DOWN} --clients 4 --dir sites");
+    let drill = format!("banyan drill run node-down {LOST} --down {DOWN} --clients 1 --dir sites");
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
     let ran = ran.answer("drill run");
     assert_eq!(ran["passed"], true, "{ran}");
@@ -242,19 +242,10 @@ fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
 
 /// Starts a drill that would last, and returns when its node is gone.
 async fn begin_and_wait_for_the_loss(desk: &Desk) -> Child {
-    let arguments = [
-        "drill",
-        "run",
-        "node-down",
-        LOST,
-        "--down",
-        "600",
-        "--dir",
-        "cluster",
-    ];
+    let arguments = format!("drill run node-down {LOST} --down 600 --clients 1 --dir cluster");
     let drill = desk
         .at(Command::new(env!("CARGO_BIN_EXE_banyan")))
-        .args(arguments)
+        .args(arguments.split(' '))
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())

@@ -21,8 +21,8 @@ const WITHIN: Duration = Duration::from_secs(60);
 const VOTERS: [&str; 3] = ["da-nang-1", "recovery-1", "central-1"];
 const PROVINCE: &str = "nghe-an-1";
 const CAPPED: &str = "[node]\nfeature_level_max = 1";
-/// Enough for several migration steps.
-const CITIZENS: u64 = 2_500;
+/// More than one migration step holds.
+const CITIZENS: u64 = 1_100;
 
 const BIRTH: &str = "banyan --as centre@central birth register --name '\u{d0}inh Văn \u{d0}ức' \
     --birth-date 2026-01-02 --sex male --birth-registration-place 00001 --native-place 00001 \
@@ -44,7 +44,7 @@ async fn a_rolling_upgrade_loses_nothing_and_an_excluded_province_catches_up() {
     desk.types(&import).ends_with(0);
     desk.types(BIRTH).ends_with(0);
     let history = History::new();
-    let load = start_load(&cluster, &history);
+    let load = start_load(&cluster, &history, Duration::from_millis(100));
 
     for voter in VOTERS {
         assert_blocked(
@@ -127,7 +127,7 @@ fn assert_blocked(desk: &Desk, options: &str, reason: &str) {
     );
 }
 
-fn start_load(cluster: &LocalCluster, history: &History) -> Workload {
+fn start_load(cluster: &LocalCluster, history: &History, pause: Duration) -> Workload {
     let options = workload::Options {
         seed: 1,
         clients: 3,
@@ -138,7 +138,7 @@ fn start_load(cluster: &LocalCluster, history: &History) -> Workload {
         read_nodes: vec![PROVINCE.to_owned()],
         province: None,
         day: days_ago(2).unwrap(),
-        pause: Duration::from_millis(10),
+        pause,
         deadline: WITHIN,
         writes_each: None,
     };

@@ -5,6 +5,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use banyan_drill::cluster::{LocalCluster, find_banyand, wait_for};
 use banyan_drill::load::history::History;
@@ -18,6 +19,7 @@ use crate::desk::{self, Desk};
 
 /// Keeps the log short, so that a stopped node soon needs a snapshot.
 const SHORT_LOG: &str = "\n[snapshots]\nafter_entries = 100\nkeep_entries = 100\n";
+const PAUSE: Duration = Duration::from_millis(10);
 const OLD_LEVEL: u64 = 4;
 
 /// The programs of one version.
@@ -39,7 +41,7 @@ struct Mixed {
 async fn a_cluster_of_the_previous_release_upgrades_under_load() {
     let (old, new) = (&Build::released("BANYAN_OLD_BIN"), &Build::new());
     let mut mixed = Mixed::start(old).await;
-    let load = start_load(&mixed.cluster, &mixed.history);
+    let load = start_load(&mixed.cluster, &mixed.history, PAUSE);
     wait_for_writes(&mixed.history).await;
 
     // One new voter. Without the killed node, a majority needs both versions.
@@ -99,7 +101,7 @@ async fn a_cluster_of_the_previous_release_upgrades_under_load() {
 async fn a_cluster_of_an_older_release_upgrades_with_all_nodes_stopped() {
     let (old, new) = (&Build::released("BANYAN_OLDER_BIN"), &Build::new());
     let mut mixed = Mixed::start(old).await;
-    let load = start_load(&mixed.cluster, &mixed.history);
+    let load = start_load(&mixed.cluster, &mixed.history, PAUSE);
     wait_for_writes(&mixed.history).await;
     mixed.transfer("central-1", old).await;
     load.stop().await.unwrap();
