@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, Nodes};
 
 const GUIDE: &str = include_str!("../../../../docs/integrate/agencies.md");
 const PAPER: &str = "--office C06 --document 1";
@@ -30,7 +30,7 @@ fn ends(response: &Value, expected: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn agencies_get_what_their_purpose_allows_and_citizens_reach_their_office() {
-    let (cluster, desk) = cluster().await;
+    let (cluster, desk) = Nodes::VoterAndProvince.start().await;
     let birth = format!(
         "birth register {IDENTITY} --sex female --birth-registration-place 16681 --office HT --certificate 1"
     );

@@ -8,7 +8,7 @@ use banyan_drill::load::cards::CardOffice;
 use serde_json::Value;
 
 use crate::cards::{CENTRE, register, resident};
-use crate::desk::{self, Desk};
+use crate::desk::{self, Desk, Nodes, eventually};
 
 const WITHIN: Duration = Duration::from_secs(60);
 const REPLACE: &str = "restore --from repo --confirm banyan-typed";
@@ -46,14 +46,12 @@ pub(crate) async fn archived(desk: &Desk) {
 
 pub(crate) async fn archived_in(desk: &Desk, repository: &str) {
     let now = now(desk);
-    let reached = async || {
+    let reached = || {
         let list = backup(desk, &format!("list --from {repository}"));
         let until = list["archived_until"].as_str().unwrap().to_owned();
         (until > now).then_some(()).ok_or(until)
     };
-    wait_for::condition("the archive", WITHIN, reached)
-        .await
-        .unwrap();
+    eventually("the archive", reached).await;
 }
 
 /// Starts the cluster, except for the nodes named.
@@ -118,11 +116,11 @@ async fn a_restore_to_a_point_in_time_reserves_later_numbers_and_fences_old_node
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pruned_backup_passes_the_drill_and_a_damaged_one_replaces_nothing() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVoters.start().await;
     look_up(&desk, &register(&desk, 1), 0);
-    let first = backup(&desk, "create --to repo --node da-nang-1");
+    let first = backup(&desk, "create --to repo --node recovery-1");
     register(&desk, 2);
-    let second = backup(&desk, "create --node da-nang-1");
+    let second = backup(&desk, "create --node recovery-1");
     assert!(second["uploaded_bytes"].as_u64() < second["bytes"].as_u64());
     register(&desk, 3);
     assert_eq!(

@@ -6,7 +6,7 @@ use banyan_wire::v1;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, Nodes};
 use crate::http::{client, send, with_json};
 
 const CENTRE: &str = "centre@central";
@@ -20,7 +20,7 @@ fn key() -> String {
 /// Neither the child's nor the mother's nationality is given. The father's is.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_birth_is_the_same_record_through_every_front_end() {
-    let (cluster, desk) = cluster().await;
+    let (cluster, desk) = Nodes::VoterAndProvince.start().await;
     let node = cluster.topology().node("central-1").unwrap();
     let origin = format!("https://{}:{}", node.host(), node.ports().http);
     by_command_line(&desk);

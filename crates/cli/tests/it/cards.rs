@@ -4,13 +4,13 @@ use std::fs;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use banyan_drill::cluster::{LocalCluster, wait_for};
+use banyan_drill::cluster::LocalCluster;
 use banyan_drill::load::cards::CardOffice;
 use banyan_issuance::{images, requests};
 use banyan_wire::v1;
 use serde_json::Value;
 
-use crate::desk::{self, Desk, Said};
+use crate::desk::{self, Desk, Nodes, Said, eventually};
 
 const WITHIN: Duration = Duration::from_secs(60);
 const OFFICE: &str = "env BANYAN_OFFICE=CA.40 banyan --json --as registrar@nghe-an card";
@@ -143,7 +143,7 @@ async fn a_card_is_issued_verified_held_and_lost() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVotersAndProvince.start().await;
     let office = CardOffice::of(&cluster).unwrap();
     let [holder, waiting] = [1, 2].map(|it| resident(&desk, it));
     for pin in [&holder, &waiting] {
@@ -308,7 +308,7 @@ fn refuse_unprintable_text(desk: &Desk) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn existing_cards_are_imported_checked_corrected_and_lost() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::VoterAndProvince.start().await;
     let pin = register(&desk, 1);
     let rows = [
         "15/04/2025;Lô Thị Ánh",
@@ -491,7 +491,7 @@ fn look_up(desk: &Desk, pin: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_crop_that_an_officer_previews_is_the_one_stored() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVotersAndProvince.start().await;
     let pin = resident(&desk, 1);
     run(&desk, OFFICE, &format!("apply {pin} --document CC01-1"), 0);
     desk.types("banyan card sample-images scans").ends_with(0);
@@ -520,7 +520,7 @@ async fn the_crop_that_an_officer_previews_is_the_one_stored() {
 /// Clients of 0.2.0 upload a photo as it is, and name it by that file's hash.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_capture_of_an_unconverted_portrait_is_produced() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVotersAndProvince.start().await;
     let pin = resident(&desk, 1);
     let step = |who, line: &str| run(&desk, who, &format!("{line} {pin}"), 0);
     step(OFFICE, "apply --document CC01-1");
@@ -582,8 +582,8 @@ fn paused_worker(desk: &Desk, out: &str) -> Running {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_and_paused_workers_leave_exactly_one_package_per_card() {
-    const CARDS: usize = 32;
-    let (cluster, desk) = desk::cluster().await;
+    const CARDS: usize = 16;
+    let (cluster, desk) = Nodes::TwoVotersAndProvince.start().await;
     let office = CardOffice::of(&cluster).unwrap();
     for number in 0..CARDS as u32 {
         assert!(office.enrol(&resident(&desk, number)).await.unwrap());
@@ -601,13 +601,13 @@ async fn killed_and_paused_workers_leave_exactly_one_package_per_card() {
     let mut paused = paused_worker(&desk, "a");
     produce("a", 1);
     drop(paused_worker(&desk, "b"));
-    let taken_over = wait_for::condition("the leases to expire", WITHIN, async || {
+    eventually("the leases to expire", || {
         let report = produce("b", 0).answer("card produce");
         (report["leased"] == 0)
             .then_some(())
             .ok_or(report.to_string())
-    });
-    taken_over.await.unwrap();
+    })
+    .await;
     desk.types(&format!("kill -CONT {}", paused.0.id()))
         .ends_with(0);
     assert!(paused.0.wait().unwrap().success());

@@ -19,42 +19,85 @@ pub(crate) struct Desk {
     pub(crate) contexts: PathBuf,
 }
 
-/// Three voters and a province, and a desk beside them. The folder is kept where a test fails: the nodes' logs are in it.
+/// The nodes of `live.toml` that a test starts. Each takes CPU time to start and while it is idle.
+#[derive(Clone, Copy)]
+pub(crate) enum Nodes {
+    /// Three voters and a province.
+    All,
+    TwoVotersAndProvince,
+    /// The fewest that store images.
+    TwoVoters,
+    VoterAndProvince,
+    /// One voter, a learner that stores images, and a province.
+    VoterAndLearners,
+}
+
+impl Nodes {
+    fn topology(self) -> String {
+        let all = include_str!("live.toml");
+        let omitted: &[&str] = match self {
+            Self::All => return all.to_owned(),
+            Self::VoterAndLearners => return include_str!("small.toml").to_owned(),
+            Self::TwoVotersAndProvince => &["da-nang"],
+            Self::TwoVoters => &["da-nang", "nghe-an"],
+            Self::VoterAndProvince => &["da-nang", "recovery"],
+        };
+        let is_kept = |table: &&str| !omitted.iter().any(|site| table.contains(site));
+        let kept = Vec::from_iter(all.split("\n\n").filter(is_kept)).join("\n\n");
+        kept.replace("goal = \"site\"", "goal = \"none\"")
+    }
+
+    /// A cluster and a desk beside it. The folder is kept where a test fails: the nodes' logs are in it.
+    pub(crate) async fn start(self) -> (LocalCluster, Desk) {
+        self.start_with(|_| {}).await
+    }
+
+    /// The same, with a chance to edit the prepared files before the first start.
+    pub(crate) async fn start_with(self, edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
+        let (prepared, options, desk) = self.prepare();
+        edit(&prepared);
+        drop(prepared);
+        (LocalCluster::start(options).await.unwrap(), desk)
+    }
+
+    /// The same cluster before its first start, with the options that start it.
+    pub(crate) fn prepare(self) -> (LocalCluster, Options, Desk) {
+        let folder = tempfile::tempdir().unwrap().keep();
+        let topology = folder.join("live.toml");
+        std::fs::write(&topology, self.topology()).unwrap();
+        let options = Options {
+            ports: PortPolicy::Free,
+            ..Options::new(topology, folder.join("cluster"))
+        };
+        let cluster = LocalCluster::prepare(&options).unwrap();
+        let contexts = cluster.layout().contexts();
+        (cluster, options, Desk { folder, contexts })
+    }
+}
+
 pub(crate) async fn cluster() -> (LocalCluster, Desk) {
-    cluster_with(|_| {}).await
+    Nodes::All.start().await
 }
 
-/// The same, with a chance to edit the prepared files before the first start.
 pub(crate) async fn cluster_with(edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
-    let (prepared, options, desk) = prepared();
-    edit(&prepared);
-    drop(prepared);
-    (LocalCluster::start(options).await.unwrap(), desk)
+    Nodes::All.start_with(edit).await
 }
 
-/// The same cluster before its first start, with the options that start it.
 pub(crate) fn prepared() -> (LocalCluster, Options, Desk) {
-    prepared_from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/live.toml"))
+    Nodes::All.prepare()
 }
 
-/// Like [`cluster_with`], but with only one voter, which takes less CPU time.
-pub(crate) async fn small_cluster(edit: impl FnOnce(&LocalCluster)) -> (LocalCluster, Desk) {
-    let topology = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/small.toml");
-    let (prepared, options, desk) = prepared_from(topology);
-    edit(&prepared);
-    drop(prepared);
-    (LocalCluster::start(options).await.unwrap(), desk)
-}
-
-fn prepared_from(topology: &str) -> (LocalCluster, Options, Desk) {
-    let folder = tempfile::tempdir().unwrap().keep();
-    let options = Options {
-        ports: PortPolicy::Free,
-        ..Options::new(topology, folder.join("cluster"))
+/// Waits for a condition whose probe runs a program, which is too costly to repeat at once.
+pub(crate) async fn eventually<T>(what: &str, mut probe: impl FnMut() -> Result<T, String>) -> T {
+    let paced = async || {
+        let found = probe();
+        if found.is_err() {
+            tokio::time::sleep(Duration::from_millis(400)).await;
+        }
+        found
     };
-    let cluster = LocalCluster::prepare(&options).unwrap();
-    let contexts = cluster.layout().contexts();
-    (cluster, options, Desk { folder, contexts })
+    let within = Duration::from_secs(120);
+    wait_for::condition(what, within, paced).await.unwrap()
 }
 
 impl Desk {

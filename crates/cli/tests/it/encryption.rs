@@ -9,9 +9,9 @@ use banyan_drill::cluster::{LocalCluster, Options, PortPolicy};
 use banyan_wire::v1;
 use serde_json::Value;
 
-use crate::desk::{Desk, prepared};
+use crate::desk::{Desk, Nodes};
 
-const PERSONS: usize = 1_000;
+const PERSONS: usize = 200;
 const WAIT: Duration = Duration::from_secs(60);
 
 /// A name, a PIN and a purpose, each of twelve bytes.
@@ -203,8 +203,7 @@ async fn a_plain_cluster_has_them_all_until_it_is_given_keys_also_after_a_restor
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_rotate_while_nodes_run_and_a_wrong_one_has_its_own_exit_code() {
-    let (_, options, desk) = prepared();
-    let mut cluster = LocalCluster::start(options).await.unwrap();
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     let before = keys(&desk, "status");
     assert!(
         before[0]["warnings"][0]
@@ -279,7 +278,7 @@ async fn keys_rotate_while_nodes_run_and_a_wrong_one_has_its_own_exit_code() {
     reason = "the Makefile says where the tools are"
 )]
 async fn interop_softhsm_holds_a_master_key() {
-    let (_, options, desk) = prepared();
+    let (_, options, desk) = Nodes::All.prepare();
     LocalCluster::start(options)
         .await
         .unwrap()

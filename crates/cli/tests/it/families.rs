@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, Said, cluster};
+use crate::desk::{Desk, Nodes, Said};
 
 const CENTRE: &str = "banyan --as centre@central";
 const REVIEWER: &str = "banyan --as reviewer@central";
@@ -49,7 +49,7 @@ fn has(text: impl ToString, part: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_office_works_on_imported_families() {
-    let (mut cluster, desk) = cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     hard_duplicates_are_found(&desk);
     rules_know_the_family(&desk);
     a_merge_loses_nothing(&desk);

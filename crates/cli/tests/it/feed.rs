@@ -3,13 +3,13 @@
 use std::fs;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use banyan_drill::cluster::{LocalCluster, Options, wait_for};
+use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_drill::receiver::{HANG, Received, Receiver};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ring::hmac;
 use serde_json::{Value, json};
 
-use crate::desk::{self, Desk};
+use crate::desk::{Desk, Nodes, eventually};
 
 const GUIDE: &str = include_str!("../../../../docs/integrate/change-feed.md");
 const AGENCY: &str = "agency@central";
@@ -30,16 +30,17 @@ struct Story {
 }
 
 impl Story {
-    async fn start() -> Self {
+    async fn start(nodes: Nodes) -> Self {
         let receiver = Receiver::start().await.unwrap();
-        let (cluster, desk) = desk::cluster_with(|cluster| {
-            let section = receiver.config(&cluster.layout().pki()).unwrap();
-            for node in cluster.topology().voters() {
-                let file = cluster.layout().node_config(node.name());
-                fs::write(&file, fs::read_to_string(&file).unwrap() + &section).unwrap();
-            }
-        })
-        .await;
+        let (cluster, desk) = nodes
+            .start_with(|cluster| {
+                let section = receiver.config(&cluster.layout().pki()).unwrap();
+                for node in cluster.topology().voters() {
+                    let file = cluster.layout().node_config(node.name());
+                    fs::write(&file, fs::read_to_string(&file).unwrap() + &section).unwrap();
+                }
+            })
+            .await;
         // The agency's context lists only the voters.
         let table = format!("[contexts.\"{AGENCY}\".endpoints]\n");
         let contexts = fs::read_to_string(&desk.contexts).unwrap();
@@ -137,14 +138,14 @@ impl Story {
 
     /// Waits until a part of a command's response contains a text, and returns the response.
     async fn shows(&self, who: &str, line: &str, pointer: &str, text: &str) -> Value {
-        let shown = async || {
+        let shown = || {
             let response = self.run(who, line);
             let found = response
                 .pointer(pointer)
                 .is_some_and(|it| it.to_string().contains(text));
             found.then(|| response.clone()).ok_or(response.to_string())
         };
-        wait_for::condition(text, WITHIN, shown).await.unwrap()
+        eventually(text, shown).await
     }
 
     async fn status(&self, pointer: &str, text: &str) {
@@ -196,7 +197,7 @@ fn pins(events: &[Value]) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_feed_obeys_its_purpose_and_resumes_at_any_node() {
-    let it = Story::start().await;
+    let it = Story::start(Nodes::All).await;
     let [first, second, third] =
         [(1, INSIDE), (2, OUTSIDE), (3, INSIDE)].map(|(day, ward)| it.birth(day, ward));
     let events = it.watch("--from start --cursor-file cursor --node central-1");
@@ -279,7 +280,7 @@ async fn a_feed_obeys_its_purpose_and_resumes_at_any_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Python"]
 async fn interop_the_verifier_of_the_guide_accepts_only_the_current_secret() {
-    let it = Story::start().await;
+    let it = Story::start(Nodes::VoterAndProvince).await;
     let old = it.subscribe("a")["secret"].clone();
     it.birth(1, INSIDE);
     assert!(it.guide_accepts(&old, &it.receiver.wait("a", 1).await[0]));
@@ -292,7 +293,7 @@ async fn interop_the_verifier_of_the_guide_accepts_only_the_current_secret() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn webhooks_are_signed_and_ordered_and_survive_a_killed_leader() {
-    let mut it = Story::start().await;
+    let mut it = Story::start(Nodes::All).await;
     let unlisted = Receiver::start().await.unwrap();
     it.refused(
         &format!(
@@ -373,7 +374,7 @@ async fn webhooks_are_signed_and_ordered_and_survive_a_killed_leader() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
-    let mut it = Story::start().await;
+    let mut it = Story::start(Nodes::VoterAndProvince).await;
     it.subscribe("a");
     it.birth(1, INSIDE);
     it.status("0/delivered", "1").await;
@@ -386,9 +387,7 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
     it.cluster.kill_all().await.unwrap();
     drop(it.cluster);
     it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --dir cluster")).ends_with(0);
-    it.cluster = LocalCluster::start(Options::new("", it.desk.folder.join("cluster")))
-        .await
-        .unwrap();
+    it.cluster = crate::backup::start(&it.desk, &[]).await;
 
     let resume = format!("events watch --purpose tax --once --from {lost}");
     it.refused(&resume, "BNY-0345");
@@ -411,9 +410,7 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
     it.cluster.kill_all().await.unwrap();
     drop(it.cluster);
     it.desk.types(&format!("rm -r cluster/nodes/*/data && banyan backup restore --from repo --backup {backup} --replay --dir cluster")).ends_with(0);
-    it.cluster = LocalCluster::start(Options::new("", it.desk.folder.join("cluster")))
-        .await
-        .unwrap();
+    it.cluster = crate::backup::start(&it.desk, &[]).await;
     let resume = format!(
         "events watch --purpose tax --once --from {}",
         sent[3].headers["webhook-id"]
@@ -427,7 +424,7 @@ async fn a_restore_invalidates_only_the_cursors_of_discarded_events() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_to_a_time_discards_later_subscriptions_without_a_later_write() {
-    let mut it = Story::start().await;
+    let mut it = Story::start(Nodes::VoterAndProvince).await;
     it.run("operator@central", "backup create --to repo");
     it.subscribe("a");
     it.run("centre@central", "subscription pause finance/a");
@@ -451,7 +448,7 @@ async fn a_restore_to_a_time_discards_later_subscriptions_without_a_later_write(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_take_over_tells_a_webhook_which_events_to_undo() {
-    let mut it = Story::start().await;
+    let mut it = Story::start(Nodes::VoterAndProvince).await;
     it.subscribe("a");
     it.birth(1, INSIDE);
     it.status("0/delivered", "1").await;
@@ -494,7 +491,7 @@ async fn a_take_over_tells_a_webhook_which_events_to_undo() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_keeps_a_citizens_refusal_and_a_webhooks_new_url() {
-    let mut it = Story::start().await;
+    let mut it = Story::start(Nodes::VoterAndProvince).await;
     it.centre("purpose update tax --customers-only true --listing-days 365");
     let pin = it.birth(1, INSIDE);
     let add =

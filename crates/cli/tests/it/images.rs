@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::cards::{CENTRE, resident};
 use crate::children::{assert_ends_after, children_of};
-use crate::desk::{self, Desk};
+use crate::desk::{Desk, Nodes};
 use crate::http::{client, send, with_json};
 
 const TOO_COSTLY: &str = "within the memory and time limits";
@@ -31,8 +31,8 @@ struct Office {
 }
 
 impl Office {
-    async fn open() -> Self {
-        let (_, mut options, desk) = desk::prepared();
+    async fn open(nodes: Nodes) -> Self {
+        let (_, mut options, desk) = nodes.prepare();
         desk.types(r#"cp "$(command -v banyand)" ."#).ends_with(0);
         options.banyand = Some(desk.folder.join("banyand"));
         let mut cluster = LocalCluster::start(options).await.unwrap();
@@ -139,9 +139,31 @@ fn stripes(width: usize, height: usize, channels: usize) -> Vec<u8> {
     Vec::from_iter(row).repeat(height)
 }
 
+fn jpeg(width: u16, height: u16, is_progressive: bool) -> Vec<u8> {
+    let mut file = Vec::new();
+    let mut encoder = Encoder::new(&mut file, 80);
+    encoder.set_progressive(is_progressive);
+    encoder.set_sampling_factor(SamplingFactor::F_1_1);
+    let samples = stripes(width.into(), height.into(), 3);
+    encoder
+        .encode(&samples, width, height, ColorType::Rgb)
+        .unwrap();
+    file
+}
+
+/// The bytes of `jpeg(12_000, 9_160, false)`, which is slow to encode. They repeat every 64 lines.
+fn largest_jpeg() -> Vec<u8> {
+    let [shorter, mut file] = [136, 200].map(|height| jpeg(12_000, height, false));
+    let frame = file.windows(2).position(|marker| marker == [0xff, 0xc0]);
+    file[frame.unwrap() + 5..][..2].copy_from_slice(&9_160_u16.to_be_bytes());
+    let (start, end) = file.split_at(file.len() / 2);
+    let lines = &end[..file.len() - shorter.len()];
+    [start, &lines.repeat((9_160 - 200) / 64), end].concat()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn crafted_portraits_are_refused_and_the_largest_photos_pass_without_the_nodes_memory() {
-    let office = Office::open().await;
+    let office = Office::open(Nodes::TwoVoters).await;
     let before = office.peak_mib();
     let crafted = jpeg_2000(1_024, 1_024, 0x33, 2_000);
     office.put("portrait", &crafted, 400, TOO_COSTLY);
@@ -160,17 +182,8 @@ async fn crafted_portraits_are_refused_and_the_largest_photos_pass_without_the_n
         "at byte 2: the frame header is missing",
     );
 
-    for (width, height, is_progressive) in [(12_000_u16, 9_160_u16, false), (4_160, 3_120, true)] {
-        let mut file = Vec::new();
-        let mut encoder = Encoder::new(&mut file, 80);
-        encoder.set_progressive(is_progressive);
-        encoder.set_sampling_factor(SamplingFactor::F_1_1);
-        let samples = stripes(width.into(), height.into(), 3);
-        encoder
-            .encode(&samples, width, height, ColorType::Rgb)
-            .unwrap();
-        office.put("portrait", &file, 200, "");
-    }
+    office.put("portrait", &largest_jpeg(), 200, "");
+    office.put("portrait", &jpeg(4_160, 3_120, true), 200, "");
     let mut file = Vec::new();
     let mut encoder = png::Encoder::new(&mut file, 4_160, 3_120);
     encoder.set_color(png::ColorType::Rgba);
@@ -191,7 +204,7 @@ async fn crafted_portraits_are_refused_and_the_largest_photos_pass_without_the_n
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn decoders_are_kept_bounded_and_replaced_and_end_with_their_node() {
-    let office = Office::open().await;
+    let office = Office::open(Nodes::TwoVoters).await;
     let path = office.desk.folder.join("banyand");
     let program = File::open(&path).unwrap();
     // An upgrade replaces the file while the old program runs.
@@ -237,7 +250,7 @@ async fn decoders_are_kept_bounded_and_replaced_and_end_with_their_node() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commands_without_a_decoder_blame_no_image_and_spoil_no_serial() {
-    let office = Office::open().await;
+    let office = Office::open(Nodes::TwoVotersAndProvince).await;
     let pin = &office.pin;
     let card = |line: &str| office.desk.types(&format!("{CENTRE} {line}")).ends_with(0);
     card("sample-images scans");

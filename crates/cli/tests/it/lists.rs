@@ -7,7 +7,7 @@ use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, small_cluster};
+use crate::desk::{Desk, Nodes};
 
 const CENTRE: &str = "banyan --as centre@central";
 const WARDS: [&str; 3] = ["16681", "16690", "16702"];
@@ -258,7 +258,7 @@ async fn the_lists_of_three_wards_double_nobody_and_undo_nothing() {
 }
 
 async fn keep_lists(wards: &[&'static str]) {
-    let (mut cluster, desk) = small_cluster(|_| {}).await;
+    let (mut cluster, desk) = Nodes::VoterAndLearners.start().await;
     for (seed, &ward) in (0..).zip(wards) {
         let mut office = Office {
             desk: &desk,

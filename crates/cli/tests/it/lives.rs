@@ -30,7 +30,7 @@ use self::agencies::Agencies;
 use self::events::{Events, Step, fields, reversal};
 use self::readers::Readers;
 use self::town::Town;
-use crate::desk::{Desk, small_cluster};
+use crate::desk::{Desk, Nodes};
 use crate::story::Registry;
 use crate::upgrade::edit_config;
 use crate::words::Given;
@@ -55,12 +55,13 @@ async fn every_reader_agrees_after_an_upgrade_halfway() {
 }
 
 async fn live(seed: u64, upgrades: bool) {
-    let (mut cluster, desk) = small_cluster(|cluster| {
-        for node in cluster.node_names().iter().filter(|_| upgrades) {
-            edit_config(cluster, node, "[node]", CAPPED);
-        }
-    })
-    .await;
+    let (mut cluster, desk) = Nodes::VoterAndLearners
+        .start_with(|cluster| {
+            for node in cluster.node_names().iter().filter(|_| upgrades) {
+                edit_config(cluster, node, "[node]", CAPPED);
+            }
+        })
+        .await;
     let mut history = History {
         desk: &desk,
         model: Registry::default(),

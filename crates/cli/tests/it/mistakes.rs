@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, Nodes};
 
 const FAMILIES: &str = include_str!("../../../import/tests/office/family.csv");
 const WAIT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn mistakes_are_taken_back() {
-    let (mut cluster, desk) = cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     std::fs::write(desk.folder.join("family.csv"), FAMILIES).unwrap();
     let (definitions, steps) = include_str!("mistakes.txt")
         .split_once("\n--- start\n")

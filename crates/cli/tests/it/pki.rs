@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use banyan_drill::cluster::wait_for;
 
-use crate::desk;
+use crate::desk::Nodes;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ward_and_district_registrars_are_issued_renewed_and_revoked() {
-    let (cluster, mut desk) = desk::cluster().await;
+    let (cluster, mut desk) = Nodes::TwoVotersAndProvince.start().await;
     desk.contexts = cluster.layout().pki().join("contexts.toml");
     let pki = |line: &str, exit| {
         desk.types(&format!("banyan pki {line} --dir cluster/pki --json"))

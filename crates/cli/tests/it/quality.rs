@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, Nodes};
 
 const FORMS: &str = "\
 form_number,office,issued,family_name,middle_name,given_name,birth_date,sex,birth_registration_province,permanent_province,permanent_ward
@@ -46,7 +46,7 @@ fn pin(desk: &Desk, name: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_office_file_is_entered_once_searched_and_reported() {
-    let (cluster, desk) = cluster().await;
+    let (cluster, desk) = Nodes::VoterAndProvince.start().await;
     for (who, file, exit, new) in [(REGISTRAR, "a.csv", 8, 4), (CENTRE, "b.csv", 0, 2)] {
         std::fs::write(desk.folder.join(file), FORMS).unwrap();
         let import = desk

@@ -9,10 +9,10 @@ mod succession;
 use std::fs;
 use std::time::Duration;
 
-use banyan_drill::cluster::{LocalCluster, wait_for};
+use banyan_drill::cluster::LocalCluster;
 use serde_json::Value;
 
-use crate::desk::Desk;
+use crate::desk::{Desk, eventually};
 
 const WITHIN: Duration = Duration::from_secs(90);
 
@@ -23,11 +23,11 @@ fn json(desk: &Desk, line: &str, exit: i32) -> Value {
 
 /// Waits until the output of a shell line contains `text`.
 async fn shows(desk: &Desk, line: &str, text: &str) {
-    let shown = async || {
+    let shown = || {
         let out = desk.types(&format!("({line}) 2>&1")).out;
         out.contains(text).then_some(()).ok_or(out)
     };
-    wait_for::condition(text, WITHIN, shown).await.unwrap();
+    eventually(text, shown).await;
 }
 
 async fn healthy(desk: &Desk) {

@@ -23,7 +23,7 @@ impl Schema {
             let printed = crate::banyan(Path::new("."), &["schema", "--", command], "");
             assert!(
                 printed.status.success(),
-                "add `{command}` to commands/schema.rs"
+                "add `{command}` to shell/schema.rs"
             );
             crate::json(&printed)
         });

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::desk::cluster_with;
+use crate::desk::Nodes;
 use crate::http::{client, send, with_json};
 
 const BOUNDARIES: &str = r#"{"features": [{"properties": {"code": "40"},
@@ -24,15 +24,16 @@ fn forms() -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_front_end_gives_the_figures_that_the_role_may_see() {
-    let (cluster, desk) = cluster_with(|cluster| {
-        let config = cluster
-            .layout()
-            .node_config(cluster.topology().first_voter().unwrap().name());
-        std::fs::write(config.with_file_name("map.json"), BOUNDARIES).unwrap();
-        let text = std::fs::read_to_string(&config).unwrap();
-        std::fs::write(config, text + "\n[console]\nboundaries = \"map.json\"\n").unwrap();
-    })
-    .await;
+    let (cluster, desk) = Nodes::VoterAndProvince
+        .start_with(|cluster| {
+            let config = cluster
+                .layout()
+                .node_config(cluster.topology().first_voter().unwrap().name());
+            std::fs::write(config.with_file_name("map.json"), BOUNDARIES).unwrap();
+            let text = std::fs::read_to_string(&config).unwrap();
+            std::fs::write(config, text + "\n[console]\nboundaries = \"map.json\"\n").unwrap();
+        })
+        .await;
     let node = cluster.topology().first_voter().unwrap();
     let banyan = |who: &str, command: &str| desk.types(&format!("banyan --as {who} {command}"));
     let stats = |who: &str, options: &str| {

@@ -9,7 +9,7 @@ use nix::unistd::Pid;
 use zip::write::{SimpleFileOptions, ZipWriter};
 
 use crate::children::{WITHIN, assert_ends_after, children_of};
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, Nodes};
 use crate::http::{client, send};
 
 const HEADER: &str =
@@ -180,7 +180,7 @@ async fn the_workbook_reader_ends_with_its_parent() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_survives_crafted_workbooks_and_drops_abandoned_ones() {
-    let (mut cluster, desk) = cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     let pids = cluster.process_ids();
     write_samples(&desk.folder);
     let node = cluster.topology().first_voter().unwrap();

@@ -12,7 +12,7 @@ use banyan_objects::{Keys, Location, Store};
 use super::{WITHIN, finish, healthy, json, shows};
 use crate::backup::{archived_in, look_up, refused, shell, start};
 use crate::cards::{CENTRE, resident};
-use crate::desk::{self, Desk};
+use crate::desk::{self, Desk, Nodes};
 
 /// Production reads every image of an application.
 fn produce(desk: &Desk) -> String {
@@ -23,7 +23,7 @@ fn produce(desk: &Desk) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_serves_while_image_sites_are_down_and_refills_them_later() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::TwoVoters.start().await;
     let pin = resident(&desk, 1);
     assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
     json(&desk, "backup create --to repo", 0);
@@ -37,7 +37,7 @@ async fn a_restore_serves_while_image_sites_are_down_and_refills_them_later() {
     shows(&desk, "banyan --json cluster status", "images_restoring").await;
     assert_eq!(produce(&desk), "1");
 
-    shell(&desk, "cd cluster/images && mkdir central recovery da-nang");
+    shell(&desk, "cd cluster/images && mkdir central recovery");
     let copies = "echo $(find cluster/images/*/cards -type f | wc -l) copies";
     shows(&desk, copies, "28 copies").await;
     healthy(&desk).await;
@@ -46,7 +46,7 @@ async fn a_restore_serves_while_image_sites_are_down_and_refills_them_later() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepted() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVoters.start().await;
     let pin = resident(&desk, 1);
     assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
     json(&desk, "backup create --to repo", 0);
@@ -98,7 +98,7 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
     shows(&desk, &damage, "accepted/").await;
     json(&desk, "backup create", 0);
     json(&desk, "job run image-restore", 0);
-    let (copy, _, copy_desk) = desk::prepared();
+    let (copy, _, copy_desk) = Nodes::TwoVoters.prepare();
     drop(copy);
     let folder = desk.folder.display();
     let from = format!("--from {folder}/repo --key-file {folder}/cluster/backup.key");
@@ -120,7 +120,7 @@ async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepte
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_loss_that_collection_finds_can_be_accepted_without_a_verification() {
-    let (cluster, desk) = desk::cluster().await;
+    let (cluster, desk) = Nodes::TwoVoters.start().await;
     let pin = resident(&desk, 1);
     assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
     json(&desk, "backup create --to repo", 0);

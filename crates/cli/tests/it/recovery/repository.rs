@@ -9,13 +9,13 @@ use serde_json::Value;
 use super::{WITHIN, finish, healthy, json, shows};
 use crate::backup::{archived, look_up, refused, shell, start};
 use crate::cards::{register, resident};
-use crate::desk;
+use crate::desk::{self, Nodes};
 
 const REPLACE: &str = "restore --from repo --confirm banyan-typed";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn verify_passes_exactly_when_a_restore_succeeds_and_no_single_object_blocks_all() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::TwoVoters.start().await;
     let office = CardOffice::of(&cluster).unwrap();
     for number in [1, 2] {
         let pin = resident(&desk, number);
@@ -105,7 +105,7 @@ async fn verify_passes_exactly_when_a_restore_succeeds_and_no_single_object_bloc
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_backup_is_reported_worked_around_and_replaced() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     register(&desk, 1);
     let older = json(&desk, "backup create --to repo", 0);
     register(&desk, 2);
@@ -255,7 +255,7 @@ async fn a_live_cluster_is_safe_from_restores_and_test_copies() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_reverted_cluster_cannot_splice_into_the_archive() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     register(&desk, 1);
     json(&desk, "backup create --to repo", 0);
     cluster.stop(WITHIN).await.unwrap();
@@ -291,7 +291,7 @@ async fn a_reverted_cluster_cannot_splice_into_the_archive() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_registry_needs_a_repository_and_only_a_flag_moves_its_archive() {
-    let (prepared, _, desk) = desk::prepared();
+    let (prepared, _, desk) = Nodes::VoterAndProvince.prepare();
     drop(prepared);
     shell(&desk, "sed -i /^declined/d cluster/nodes/*/node.toml");
     let mut cluster = start(&desk, &[]).await;
@@ -324,7 +324,7 @@ async fn a_registry_needs_a_repository_and_only_a_flag_moves_its_archive() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_loss_of_access_records_is_accepted_only_with_a_flag() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     look_up(&desk, &register(&desk, 1), 0);
     json(&desk, "backup create --to repo", 0);
     archived(&desk).await;
@@ -364,7 +364,7 @@ async fn as_root_a_restore_is_refused_in_another_users_directory() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn prune_keeps_as_many_backups_as_the_configuration_says() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     for number in 1..=3 {
         register(&desk, number);
         json(&desk, "backup create --to repo", 0);

@@ -5,12 +5,12 @@ use banyan_drill::load::cards::CardOffice;
 use super::{WITHIN, finish, healthy, json};
 use crate::backup::{archived, look_up, now, shell, start};
 use crate::cards::{CENTRE, register, resident};
-use crate::desk;
+use crate::desk::{self, Nodes};
 use crate::http::{client, send};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_keeps_the_loss_the_hold_and_the_removal_of_imported_cards() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::TwoVoters.start().await;
     let [removed, lost, revoked, replaced, both, renewed] =
         [1, 2, 3, 4, 5, 6].map(|it| resident(&desk, it));
     let import = |pin: &str| {
@@ -217,7 +217,7 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_person_who_was_deleted_after_the_restore_point_stays_deleted() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
     let node = cluster.topology().node("central-1").unwrap();
     let origin = format!("https://{}:{}", node.host(), node.ports().http);
     let osia = |method, record: u64| {
@@ -253,7 +253,7 @@ async fn a_person_who_was_deleted_after_the_restore_point_stays_deleted() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_brings_back_scans_and_keeps_a_withdrawal() {
-    let (mut cluster, desk) = desk::cluster().await;
+    let (mut cluster, desk) = Nodes::TwoVoters.start().await;
     let pin = register(&desk, 1);
     let scans = |line: String| json(&desk, &format!("--as centre@central attachment {line}"), 0);
     let add = |seed: u64| {
@@ -296,7 +296,7 @@ async fn a_restore_brings_back_scans_and_keeps_a_withdrawal() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_to_before_an_upgrade_undoes_it() {
-    let (prepared, _, desk) = desk::prepared();
+    let (prepared, _, desk) = Nodes::VoterAndProvince.prepare();
     drop(prepared);
     let edit = |script: &str| {
         shell(
