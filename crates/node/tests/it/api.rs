@@ -1,7 +1,7 @@
 //! A cluster as an integrator sees it: JSON over HTTP, with invented people.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use banyan_domain::{CalendarDate, Timestamp};
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
@@ -50,13 +50,13 @@ pub(crate) fn day(offset: i64) -> String {
 
 /// Polls until there is a value.
 pub(crate) fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let begun = Instant::now();
     loop {
         if let Some(found) = look() {
             return found;
         }
-        assert!(Instant::now() < deadline, "never happened: {what}");
-        std::thread::sleep(Duration::from_millis(50));
+        assert!(begun.elapsed() < PATIENCE, "never happened: {what}");
+        super::cluster::pause(begun);
     }
 }
 

@@ -22,6 +22,12 @@ use super::certificates::{CLUSTER, Pki};
 /// How long a test waits for a condition.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Sleeps between two polls, and longer as the wait goes on, because each poll costs CPU time.
+pub(crate) fn pause(begun: Instant) {
+    let [shortest, longest] = [20, 200].map(Duration::from_millis);
+    std::thread::sleep((begun.elapsed() / 8).clamp(shortest, longest));
+}
+
 /// Growing deadlines for a call that the node refuses only when its time is up. On a busy machine,
 /// the caller's own timer may fire before the refusal arrives.
 pub(crate) fn deadlines() -> impl Iterator<Item = Duration> {
@@ -82,7 +88,7 @@ fn topology(ports: &[Ports]) -> String {
     let goal = if ports.len() == 1 { "none" } else { "site" };
     let mut text = format!(
         "[cluster]\nname = \"{CLUSTER}\"\nsurvival_goal = \"{goal}\"\n\
-         [timing]\nheartbeat_ms = 100\nelection_min_ms = 2000\nelection_max_ms = 4000\n"
+         [timing]\nheartbeat_ms = 200\nelection_min_ms = 2000\nelection_max_ms = 4000\n"
     );
     for (site, role) in SITES.iter().take(ports.len()) {
         let province = if *role == "province" {
@@ -320,9 +326,12 @@ impl TestCluster {
         what: &str,
         condition: impl Fn(&StatusResponse) -> bool,
     ) -> StatusResponse {
-        let begun = Instant::now();
+        let (begun, mut admin) = (Instant::now(), self.run(self.admin(index)));
         loop {
-            let status = self.status(index);
+            let status = self
+                .run(admin.status(StatusRequest {}))
+                .unwrap()
+                .into_inner();
             if condition(&status) {
                 return status;
             }
@@ -330,7 +339,7 @@ impl TestCluster {
                 begun.elapsed() < PATIENCE,
                 "node {index} never reached: {what}; {status:?}"
             );
-            std::thread::sleep(Duration::from_millis(20));
+            pause(begun);
         }
     }
 
