@@ -24,7 +24,7 @@ use banyan_wire::v1::{self, CardImage};
 use prost::Message as _;
 
 use crate::people::{self, register};
-use fixture::Bureau;
+use fixture::{Bureau, six_fingers};
 
 #[track_caller]
 fn assert_refused(result: Result<v1::CardOutcome, String>, rule: CardRule) {
@@ -123,14 +123,14 @@ fn other_fingers_and_a_confirmed_duplicate_stop_the_persons_next_file() {
     let mut bureau = Bureau::start();
     bureau.add_matcher();
     let [holder, alias] = [(); 2].map(|()| bureau.person(register));
-    bureau.apply(&holder, FirstIssue, &scans(1, 1));
+    bureau.apply(&holder, FirstIssue, &six_fingers(1, 1));
     assert_eq!(bureau.findings(&holder), []);
-    bureau.apply(&alias, FirstIssue, &scans(1, 2));
+    bureau.apply(&alias, FirstIssue, &six_fingers(1, 2));
     assert_eq!(bureau.findings(&alias), [(Duplicate, holder)]);
     let first = bureau.step(&alias, Withdraw).unwrap().card;
     bureau.decide(&alias, Confirm).unwrap();
 
-    bureau.apply(&alias, FirstIssue, &scans(2, 1));
+    bureau.apply(&alias, FirstIssue, &six_fingers(2, 1));
     assert_eq!(bureau.findings(&alias), [(Mismatch, alias.clone())]);
     bureau.step(&alias, Clear).unwrap();
     let file = bureau.file(&alias);
@@ -144,7 +144,7 @@ fn other_fingers_and_a_confirmed_duplicate_stop_the_persons_next_file() {
 
     // The reviewer has accepted the new fingers.
     bureau.step(&alias, Withdraw).unwrap();
-    bureau.apply(&alias, FirstIssue, &scans(2, 2));
+    bureau.apply(&alias, FirstIssue, &six_fingers(2, 2));
     bureau.produce(&alias);
 }
 
@@ -235,13 +235,13 @@ fn repeated_shifted_and_foreign_prints_stop_in_files_screened_together() {
 fn a_matcher_that_lists_no_templates_still_searches_and_verifies() {
     let mut bureau = Bureau::start();
     let [holder, other] = [(); 2].map(|()| bureau.person(register));
-    bureau.apply(&holder, FirstIssue, &scans(1, 1));
+    bureau.apply(&holder, FirstIssue, &six_fingers(1, 1));
     bureau.produce(&holder);
     bureau.step(&holder, Deliver).unwrap();
     let _proxy = bureau.add_matcher_without_templates();
-    bureau.apply(&other, FirstIssue, &scans(2, 1));
+    bureau.apply(&other, FirstIssue, &six_fingers(2, 1));
     assert_eq!(bureau.findings(&other), []);
-    bureau.apply(&holder, Damaged, &scans(2, 2));
+    bureau.apply(&holder, Damaged, &six_fingers(2, 2));
     assert_eq!(
         bureau.findings(&holder),
         [(Mismatch, holder.clone()), (Duplicate, other)]

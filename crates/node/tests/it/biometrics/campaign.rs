@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use banyan_domain::Timestamp;
-use banyan_issuance::images::generated_impression as scans;
 use banyan_storage::TimeChange;
 use banyan_wire::v1::CardGround::FirstIssue;
 use banyan_wire::v1::FindingKind::Duplicate;
@@ -14,7 +13,7 @@ use banyan_wire::v1::{self, CardStep, ProbeState};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::fixture::Bureau;
+use super::fixture::{Bureau, six_fingers};
 use crate::people::register;
 
 #[derive(Default)]
@@ -98,7 +97,7 @@ impl Campaign {
         let pins = prints.map(|(subject, impression)| {
             let pin = self.bureau.person(register);
             self.bureau
-                .apply(&pin, FirstIssue, &scans(subject, impression));
+                .apply(&pin, FirstIssue, &six_fingers(subject, impression));
             pin
         });
         self.traffic.send_modify(|it| it.is_down = false);
@@ -242,7 +241,7 @@ fn the_leader_has_followers_check_and_store_its_uploads() {
     let mut request = v1::PutCardImagesRequest {
         card,
         round: 1,
-        images: scans(1, 1),
+        images: six_fingers(1, 1),
     };
     bureau.until(async || {
         leader.put_card_images(request.clone()).await.unwrap();

@@ -10,7 +10,7 @@ use axum::http::{Method, StatusCode, Uri};
 use banyan_abis::{Config, Server};
 use banyan_abis_client::{Client, Options};
 use banyan_drill::cluster::{free_port, wait_for};
-use banyan_issuance::images::capture;
+use banyan_issuance::images::{capture, generated_impression};
 use banyan_issuance::requests::{accepted, command, linearizable, step};
 use banyan_wire::errors;
 use banyan_wire::v1::cards_client::CardsClient;
@@ -27,6 +27,13 @@ use crate::many::accepted_pins;
 use crate::people::{self, HA_NOI};
 
 const PATIENCE: Duration = Duration::from_secs(120);
+
+/// The fewest fingers that pass a screening. Extracting templates takes most of these tests' time.
+pub(super) fn six_fingers(subject: u64, impression: u32) -> Vec<CardImage> {
+    let mut images = generated_impression(subject, impression);
+    images.retain(|it| !matches!(it.position, 7..=10 | 14));
+    images
+}
 
 pub(crate) struct Bureau {
     abis: Option<Server>,

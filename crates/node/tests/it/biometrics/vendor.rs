@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use banyan_domain::cards::CardRule;
-use banyan_issuance::images::generated_impression as scans;
 use banyan_wire::v1::CardGround::FirstIssue;
 use banyan_wire::v1::CardStep::{Approve, Confirm, Deliver};
 use banyan_wire::v1::FindingKind::{Duplicate, Inconclusive};
@@ -14,7 +13,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::assert_refused;
-use super::fixture::Bureau;
+use super::fixture::{Bureau, six_fingers};
 use crate::people::register;
 
 #[derive(Default)]
@@ -87,7 +86,7 @@ impl Vendor {
     fn apply(&self, subject: u64, impression: u32) -> String {
         let pin = self.bureau.person(register);
         self.bureau
-            .apply(&pin, FirstIssue, &scans(subject, impression));
+            .apply(&pin, FirstIssue, &six_fingers(subject, impression));
         pin
     }
 
@@ -176,7 +175,10 @@ fn the_audit_finds_a_missed_capture_and_the_card_that_was_issued_meanwhile() {
     });
     let alias = vendor.apply(1, 2);
     bureau.produce(&alias);
-    assert_eq!(bureau.verify_holder(&alias, &scans(1, 3)[..4]), Ok(true));
+    assert_eq!(
+        bureau.verify_holder(&alias, &six_fingers(1, 3)[..4]),
+        Ok(true)
+    );
     bureau.step(&alias, Deliver).unwrap();
 
     vendor.encoder.send_modify(|it| it.lists_all = false);
