@@ -140,8 +140,21 @@ fn every_operation_keeps_its_declared_freshness_in_a_cut_off_province() {
             .iter()
             .filter(move |it| it.row.freshness == freshness)
     };
+    let pin = api.person(data("An", "1990-01-01", "male", &vinh()));
+    api.bank(
+        json!({"released": ["life_status"]}),
+        json!({"max_staleness_seconds": 2}),
+    );
+    let query = json!({"purpose": "bank", "pin": pin});
+    api.ok(BANK, "/persons/query", &query);
     let session = json!({"consistency": {"session": {"token": cut_off(&api)}}});
     let since = Instant::now();
+
+    // A caller cannot widen the bound of a purpose. Noticing the cut took longer than that bound.
+    for body in [allowing_a_week(&query), query] {
+        let (status, problem) = api.call(LEARNER, BANK, "POST /api/v1/persons/query", &body);
+        assert_eq!((status, &problem["title"]), (503, &json!("TOO_STALE")));
+    }
 
     for sample in declared(Freshness::Current) {
         sample.assert_needs_current_data(cluster);
@@ -160,23 +173,5 @@ fn every_operation_keeps_its_declared_freshness_in_a_cut_off_province() {
         let is_missing =
             |it: Code| sample.path.starts_with("/outbox") && it.kind() < Kind::Unavailable;
         assert!(code.is_none_or(is_missing), "{}: {code:?}", sample.path);
-    }
-}
-
-#[test]
-fn a_caller_cannot_widen_the_bound_of_a_purpose() {
-    let api = Api::start(4, "");
-    let pin = api.person(data("An", "1990-01-01", "male", &vinh()));
-    api.bank(
-        json!({"released": ["life_status"]}),
-        json!({"max_staleness_seconds": 2}),
-    );
-    let query = json!({"purpose": "bank", "pin": pin});
-    api.ok(BANK, "/persons/query", &query);
-    // A node takes three seconds to notice.
-    cut_off(&api);
-    for body in [allowing_a_week(&query), query] {
-        let (status, problem) = api.call(LEARNER, BANK, "POST /api/v1/persons/query", &body);
-        assert_eq!((status, &problem["title"]), (503, &json!("TOO_STALE")));
     }
 }

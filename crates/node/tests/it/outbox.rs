@@ -266,19 +266,6 @@ fn set_officer(api: &Api, id: &str, area: &str, suspended: bool) {
 }
 
 #[test]
-fn a_transferred_officers_items_need_review() {
-    let api = Api::start(4, "");
-    set_cut(&api, true);
-    let item = queue(&api, "register_birth", birth("An", &vinh()));
-    set_officer(&api, "vinh", "16690", false);
-    set_cut(&api, false);
-    assert_eq!(
-        reaches(&api, &item, "needs_review")["reason"],
-        "officer_suspended"
-    );
-}
-
-#[test]
 fn a_suspended_officers_items_become_tasks_and_the_quota_delays_only_births() {
     let api = Api::start(4, "[registrars]\nnumbers_per_day = 1\n");
     let pin = api.person(data("Khang", "1940-01-01", "male", &vinh()));
@@ -390,11 +377,12 @@ fn a_write_whose_outcome_was_unknown_cannot_be_withdrawn_once_it_is_queued() {
     );
 }
 
+/// The three cases share a cut, because a node takes nine seconds to notice one.
 #[test]
-fn an_accepted_item_that_the_registry_lacks_shows_no_pin_and_returns_to_review() {
+fn items_that_are_undone_entered_twice_or_of_a_transferred_officer_need_review() {
     let mut api = Api::start(4, "");
     set_cut(&api, true);
-    let item = queue(&api, "register_birth", birth("An", &vinh()));
+    let undone = queue(&api, "register_birth", birth("Bình", &vinh()));
     // What a restore to an earlier time leaves behind.
     let store = api.cluster.nodes[LEARNER]
         .as_ref()
@@ -411,18 +399,8 @@ fn an_accepted_item_that_the_registry_lacks_shows_no_pin_and_returns_to_review()
     store.write(&[stored], &[]).unwrap();
     api.cluster.stop(LEARNER);
     api.cluster.restart(LEARNER);
-    assert!(reaches(&api, &item, "waiting")["accepted"].is_null());
-    set_cut(&api, false);
-    assert_eq!(reaches(&api, &item, "needs_review")["reason"], "undone");
-    at_office(&api, WARD, "/outbox/retry", &item);
-    let accepted = reaches(&api, &item, "accepted");
-    assert_eq!(accepted["discarded_pins"], json!(["040226000001"]));
-}
+    assert!(reaches(&api, &undone, "waiting")["accepted"].is_null());
 
-#[test]
-fn an_item_shows_the_record_from_the_same_paper_and_a_later_void() {
-    let api = Api::start(4, "");
-    set_cut(&api, true);
     let request = queueing(&api, "register_birth", birth("An", &vinh()));
     let twice =
         json!({"tracking": at_office(&api, WARD, "/commands", &request)["item"]["tracking"]});
@@ -432,12 +410,28 @@ fn an_item_shows_the_record_from_the_same_paper_and_a_later_void() {
         &json!({"command": request["command"]}),
     );
     let item = queue(&api, "register_birth", birth("Cường", &vinh()));
+
+    let request = queueing(&api, "register_birth", birth("Dũng", &vinh()));
+    let transferred = at_office(&api, COLLEAGUE, "/commands", &request);
+    assert_eq!(transferred["outcome"], "queued", "{transferred}");
+    let transferred = json!({"tracking": transferred["item"]["tracking"]});
+    set_officer(&api, "lan", "16690", false);
     set_cut(&api, false);
+
+    assert_eq!(reaches(&api, &undone, "needs_review")["reason"], "undone");
+    at_office(&api, WARD, "/outbox/retry", &undone);
+    let accepted = reaches(&api, &undone, "accepted");
+    assert_eq!(accepted["discarded_pins"], json!(["040226000001"]));
+    assert_eq!(
+        reaches(&api, &transferred, "needs_review")["reason"],
+        "officer_suspended"
+    );
     assert_eq!(
         reaches(&api, &twice, "needs_review")["candidates"][0]["pin"],
         earlier["pin"]
     );
 
+    // An accepted item shows a later void.
     let before = reaches(&api, &item, "accepted")["accepted"].take();
     let void = json!({"pin": before["pin"], "reason": "Test"});
     api.accepts(WARD, "request_void", void.clone());
