@@ -158,7 +158,7 @@ pub struct Importing {
 }
 
 /// Rows between two pauses of an import that is to last as long as a test's faults.
-const ROWS_AT_A_TIME: usize = 200;
+pub const ROWS_AT_A_TIME: usize = 200;
 /// That pause: some 1,000 rows a second.
 const IMPORT_PAUSE: Duration = Duration::from_millis(150);
 
@@ -173,7 +173,12 @@ const IMPORT: import::Options = import::Options {
 
 impl Importing {
     /// Starts to import a synthetic population of that size.
-    pub fn start(cluster: &LocalCluster, citizens: u64, seed: u64) -> Result<Importing> {
+    pub fn start(
+        cluster: &LocalCluster,
+        citizens: u64,
+        rows_at_a_time: usize,
+        seed: u64,
+    ) -> Result<Importing> {
         let file = cluster.layout().directory.join("population.csv");
         population::write(&file, citizens, seed)?;
         let stop = Arc::new(AtomicBool::new(false));
@@ -185,7 +190,7 @@ impl Importing {
             let mut rows = rows;
             let mut sum = import::Progress::default();
             while !stopped.load(Ordering::Relaxed) {
-                let some = rows.by_ref().take(ROWS_AT_A_TIME);
+                let some = rows.by_ref().take(rows_at_a_time);
                 let progress =
                     import::run(&sending, some, &IMPORT, &mut |_, _| Ok(()), &mut |_, _| ())
                         .await?

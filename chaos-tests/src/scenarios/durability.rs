@@ -69,7 +69,7 @@ pub async fn power_cut_of_all_nodes_at_once_loses_nothing_acknowledged() {
     let seed = harness::seed("power_cut_of_all_nodes_at_once_loses_nothing_acknowledged");
     let folder = Folder::new("power-cut").unwrap();
     let (mut fs, mut cluster) = start(folder.path(), true).await;
-    let importing = Importing::start(&cluster, 20_000, seed).unwrap();
+    let importing = Importing::start(&cluster, 20_000, harness::ROWS_AT_A_TIME, seed).unwrap();
     let history = History::new();
     let load = harness::start_load(&cluster, &history, seed, 6, Duration::from_millis(2)).unwrap();
 
@@ -122,7 +122,7 @@ pub async fn kills_and_power_cuts_during_conversion_and_rotation_lose_nothing() 
     let seed = harness::seed("kills_and_power_cuts_during_conversion_and_rotation_lose_nothing");
     let folder = Folder::new("power-cut-keys").unwrap();
     let (mut fs, mut cluster) = start(folder.path(), false).await;
-    let importing = Importing::start(&cluster, 3_000, seed).unwrap();
+    let importing = Importing::start(&cluster, 3_000, harness::ROWS_AT_A_TIME, seed).unwrap();
     let imported = importing.complete().await.unwrap();
     assert_eq!(imported, 3_000);
     let history = History::new();

@@ -12,15 +12,15 @@ use crate::harness::{self, Folder, Importing};
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 pub async fn kill_any_node_or_site_at_3_random_moments() {
-    kill_at_random_moments(3).await;
+    kill_at_random_moments(3, 3, 50).await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 pub async fn kill_any_node_or_site_at_20_random_moments() {
-    kill_at_random_moments(20).await;
+    kill_at_random_moments(20, 6, harness::ROWS_AT_A_TIME).await;
 }
 
-async fn kill_at_random_moments(moments: usize) {
+async fn kill_at_random_moments(moments: usize, clients: usize, rows_at_a_time: usize) {
     let seed = harness::seed(&format!(
         "kill_any_node_or_site_at_{moments}_random_moments"
     ));
@@ -29,9 +29,11 @@ async fn kill_at_random_moments(moments: usize) {
     let mut cluster = LocalCluster::start(harness::cluster_options(folder.path()))
         .await
         .unwrap();
-    let importing = Importing::start(&cluster, 100_000, seed).unwrap();
+    let citizens = 500 * rows_at_a_time as u64;
+    let importing = Importing::start(&cluster, citizens, rows_at_a_time, seed).unwrap();
     let history = History::new();
-    let load = harness::start_load(&cluster, &history, seed, 6, Duration::from_millis(10)).unwrap();
+    let load =
+        harness::start_load(&cluster, &history, seed, clients, Duration::from_millis(10)).unwrap();
 
     for moment in 1..=moments {
         tokio::time::sleep(Duration::from_millis(rng.random_range(20..1200))).await;

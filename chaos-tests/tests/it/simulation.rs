@@ -1,8 +1,10 @@
 //! The simulation itself: one seed is one run, whatever ran before it and on whichever thread.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use banyan_chaos_tests::sim::{
+    plan::Plan,
     run::{self, Options, Report},
     sweep::{Sweep, sweep},
 };
@@ -14,23 +16,38 @@ const REGRESSION_SEEDS: [u64; 21] = [
     220_399, 241_034, 243_423, 251_892, 1_000_454, 2_001_570, 2_001_844, 2_001_902,
 ];
 
-fn keep_every_invariant(seeds: impl IntoIterator<Item = u64>) {
-    for seed in seeds {
+fn keep_every_invariant(seeds: &[u64]) {
+    for &seed in seeds {
         let report = run::run(seed, Options::default());
         assert!(report.kept(), "{report}\nreplay: banyan-sim one {seed}");
     }
 }
 
-/// `make sim` runs seeds 1 to 300.
+/// Together they have every kind of fault, client and ending. `make sim` runs seeds 1 to 300.
+const SEEDS: [u64; 5] = [1, 3, 5, 6, 8];
+
 #[test]
-fn ten_seeds_keep_every_invariant() {
-    keep_every_invariant(1..=10);
+fn three_seeds_keep_every_invariant() {
+    keep_every_invariant(&SEEDS[..3]);
+}
+
+#[test]
+fn two_more_seeds_keep_every_invariant() {
+    keep_every_invariant(&SEEDS[3..]);
+}
+
+#[test]
+fn the_seeds_plan_every_kind_of_fault() {
+    let kinds = |seed| Plan::of(seed, run::LENGTH).kinds;
+    let planned = BTreeSet::from_iter(SEEDS.into_iter().flat_map(kinds));
+    assert_eq!(planned, BTreeSet::from_iter((1..=100).flat_map(kinds)));
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_regression_seeds_keep_every_invariant() {
-    keep_every_invariant(REGRESSION_SEEDS);
+fn further_seeds_and_the_regression_seeds_keep_every_invariant() {
+    keep_every_invariant(&[2, 4, 7, 9, 10]);
+    keep_every_invariant(&REGRESSION_SEEDS);
 }
 
 fn options(trace: bool) -> Options {
@@ -85,7 +102,7 @@ fn a_seed_in_a_sweep_is_the_same_as_alone() {
         reports.lock().unwrap().push(report.clone());
     });
     assert_eq!(totals.seeds, 4);
-    let mut hashes = std::collections::BTreeSet::new();
+    let mut hashes = BTreeSet::new();
     for report in reports.into_inner().unwrap() {
         same(&report, &run::run(report.seed, options(false)));
         hashes.insert(report.seen.hash);
