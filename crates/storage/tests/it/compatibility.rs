@@ -133,7 +133,7 @@ fn an_upgrade_changes_released_records_only_by_the_repairs_that_it_counts() {
     for release in RELEASES {
         let folder = tempfile::tempdir().unwrap();
         let state = raw_records(&release.unpack(folder.path()).join("state/1"));
-        let mut memory = Memory(state.into_iter().collect());
+        let mut memory = Memory(std::sync::Arc::new(state.into_iter().collect()));
         let before = StateView::over(memory.clone());
         let (target, mut applied) = (FeatureLevel::LATEST, before.applied().unwrap());
         while StateView::over(memory.clone()).features().unwrap().level < target {

@@ -167,7 +167,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
     let remove = |tag: u8| {
         move |memory: &mut Memory| {
             let key = memory.key(tag);
-            memory.0.remove(&key);
+            memory.remove(&key);
         }
     };
     plant(Invariant::HistoryIsGapless, &|memory| {
@@ -246,7 +246,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
     plant(Invariant::TasksAreListed, &remove(schema::TASK));
     plant(Invariant::HistoryIsGapless, &|memory| {
         let first = schema::household_key(HouseholdId(1), VersionNumber(1));
-        memory.0.remove(&first[..]);
+        memory.remove(&first[..]);
     });
     plant_told(Invariant::HistoryIsGapless, "short stay", &|memory| {
         let key = memory.key(schema::STAY);
@@ -286,7 +286,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
     });
     plant(Invariant::UnitsFollowReforms, &remove(schema::REFORM));
     plant(Invariant::UnitsFollowReforms, &|memory| {
-        memory.0.remove(&schema::UNITS_KEY[..]);
+        memory.remove(&schema::UNITS_KEY[..]);
     });
     plant(Invariant::LinksEndWithLife, &|memory| {
         let mut person = memory.married();

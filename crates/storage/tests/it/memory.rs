@@ -1,15 +1,16 @@
 //! A state in memory that log entries can be applied to.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use banyan_domain::ViewFault;
 use banyan_storage::codec::{self, Kind};
 use banyan_storage::schema::Family;
 use banyan_storage::{Applied, GroupBounds, Records, StateEntry, StateView, decide, open};
 
-/// A state in memory, with the bytes that RocksDB would hold.
+/// A state in memory, with the bytes that RocksDB would hold. Clones share them until one changes.
 #[derive(Clone, Default)]
-pub(crate) struct Memory(pub(crate) BTreeMap<Vec<u8>, Vec<u8>>);
+pub(crate) struct Memory(pub(crate) Arc<BTreeMap<Vec<u8>, Vec<u8>>>);
 
 impl Records for Memory {
     fn get<T>(
@@ -56,28 +57,34 @@ impl Memory {
         };
         let decided = decide(&StateView::over(self.clone()), *applied, &[entry], &bounds).unwrap();
         *applied = decided.applied;
+        let records = Arc::make_mut(&mut self.0);
         decided.changes.visit(|_, key, value| {
             match value {
-                Some(value) => self.0.insert(key.to_vec(), value.to_vec()),
-                None => self.0.remove(key),
+                Some(value) => records.insert(key.to_vec(), value.to_vec()),
+                None => records.remove(key),
             };
         });
     }
 
     pub(crate) fn digest(&self) -> [u8; 32] {
-        let mut hasher = blake3::Hasher::new();
-        for (key, value) in &self.0 {
+        // Hashing one long input is much faster than many short ones.
+        let mut bytes = Vec::new();
+        for (key, value) in &*self.0 {
             for part in [key, open(key, value).unwrap()] {
-                hasher.update(&(part.len() as u32).to_le_bytes());
-                hasher.update(part);
+                bytes.extend_from_slice(&(part.len() as u32).to_le_bytes());
+                bytes.extend_from_slice(part);
             }
         }
-        hasher.finalize().into()
+        blake3::hash(&bytes).into()
+    }
+
+    pub(crate) fn remove(&mut self, key: &[u8]) {
+        Arc::make_mut(&mut self.0).remove(key);
     }
 
     pub(crate) fn put(&mut self, key: &[u8], plain: &[u8]) {
         let mut sealed = Vec::new();
         codec::seal_into(Kind::StateValue, key, plain, &mut sealed);
-        self.0.insert(key.to_vec(), sealed);
+        Arc::make_mut(&mut self.0).insert(key.to_vec(), sealed);
     }
 }
