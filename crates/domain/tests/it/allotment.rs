@@ -104,7 +104,7 @@ fn naive(free: &BTreeSet<u32>, from: u32) -> Option<u32> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(6))]
 
     /// Births into a bucket that is full but for these numbers get what the naive walk gives them: the first free number of
     /// the salted sequence, else the next free one after its last try; and the counts agree with the numbers all the while.
@@ -146,6 +146,16 @@ proptest! {
             counts_agree(&overlay, &free)?;
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn allotment_is_the_naive_walk_in_more_buckets() {
+    (0..4).for_each(|_| allotment_by_pages_is_the_naive_walk());
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
 
     /// Around the end of the bucket and the first edge of a page.
     #[test]

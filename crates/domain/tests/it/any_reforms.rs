@@ -129,7 +129,7 @@ pub(crate) fn reformed(mut reforms: Vec<(u8, Vec<Step>)>) -> Units {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(256))]
+    #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
     fn units_stand_in_provinces_and_addresses_in_units(reforms in reforms()) {
@@ -173,4 +173,10 @@ proptest! {
             prop_assert!(units.reforms().is_empty() || !units.origins_around(papers).is_empty());
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn units_stand_in_provinces_after_more_reforms() {
+    (0..4).for_each(|_| units_stand_in_provinces_and_addresses_in_units());
 }

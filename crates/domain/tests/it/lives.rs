@@ -385,7 +385,7 @@ fn mixed_rules(seed: u64) -> Rules {
 
 #[test]
 fn random_histories_break_no_law() {
-    let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 200));
+    let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 30));
     let failures = failures(first..first + count, any_rules);
     let wanted = setting("LIVES_LAW", String::new());
     let mut summary = String::new();
@@ -411,6 +411,12 @@ fn random_histories_break_no_law() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn more_histories_break_no_law() {
+    assert_eq!(failures(30..200, any_rules), BTreeMap::new());
+}
+
+#[test]
 fn rare_histories_break_no_law() {
     for seed in [
         1827, 2632, 2909, 2976, 3615, 3688, 4587, 4674, 5404, 5612, 5731, 7412, 8953, 9147,
@@ -421,14 +427,32 @@ fn rare_histories_break_no_law() {
 }
 
 #[test]
-fn rare_amendments_break_no_law() {
+fn rare_amendments_break_no_law_and_every_command_is_accepted() {
     let seeds = [
         23, 295, 367, 470, 710, 776, 812, 836, 995, 1097, 1130, 1247, 1373, 1481, 2366, 2501, 2540,
         2660, 3215, 3641, 3860, 3980, 4157, 4976, 5123, 5531, 5732, 5846, 6173, 6326, 7922, 8396,
         8405, 8537, 8990, 9593, 9617,
     ];
-    let verdicts = seeds.map(|seed| (seed, History::random(Rules::Amended, seed).verdict.broken));
-    assert!(verdicts.iter().all(|it| it.1.is_empty()), "{verdicts:?}");
+    let mut missing = Vec::from_iter(
+        CommandName::ALL
+            .iter()
+            .filter(|it| !NOT_EVENTS.contains(it)),
+    );
+    for seed in seeds {
+        let history = History::random(Rules::Amended, seed);
+        let broken = history.verdict.broken;
+        assert!(broken.is_empty(), "seed {seed}: {broken:?}");
+        missing.retain(|it| !history.accepted.contains(it));
+    }
+    let all_accepted = (0..100).any(|seed| {
+        let accepted = History::random(Rules::Amended, seed).accepted;
+        missing.retain(|it| !accepted.contains(it));
+        missing.is_empty()
+    });
+    assert!(
+        all_accepted,
+        "add generators to lives/events.rs for {missing:?}"
+    );
 }
 
 #[test]
@@ -474,24 +498,6 @@ fn a_failure_shrinks_to_a_short_golden_script() {
     assert!(
         history.blocks.len() <= 5 && told.contains("registered nowhere"),
         "{told}"
-    );
-}
-
-#[test]
-fn every_command_has_a_generator_and_is_accepted() {
-    let mut missing = Vec::from_iter(
-        CommandName::ALL
-            .iter()
-            .filter(|it| !NOT_EVENTS.contains(it)),
-    );
-    let all_accepted = (0..100).any(|seed| {
-        let accepted = History::random(Rules::Amended, seed).accepted;
-        missing.retain(|it| !accepted.contains(it));
-        missing.is_empty()
-    });
-    assert!(
-        all_accepted,
-        "add generators to lives/events.rs for {missing:?}"
     );
 }
 

@@ -20,6 +20,16 @@ fn bulk() -> StoreOptions {
 
 #[test]
 fn commands_of_every_kind_give_the_same_outcomes_and_digest_across_restarts() {
+    compare_in_four_parts(35);
+}
+
+#[test]
+#[ignore = "slow"]
+fn longer_logs_give_the_same_outcomes_and_digest() {
+    compare_in_four_parts(75);
+}
+
+fn compare_in_four_parts(part_entries: usize) {
     for (seed, target, memory) in [
         (1, FeatureLevel::RELEASE_0_2, 1 << 30),
         (2, FeatureLevel::LATEST, 1 << 30),
@@ -27,7 +37,7 @@ fn commands_of_every_kind_give_the_same_outcomes_and_digest_across_restarts() {
     ] {
         let mut workload = Workload::new(seed);
         let mut kinds = vec![EntryKind::Upgrade(UpgradeStep { target, records: 0 })];
-        kinds.extend((1..300).map(|_| workload.entry(12).0.kind));
+        kinds.extend((1..4 * part_entries).map(|_| workload.entry(12).0.kind));
         let entries = Vec::from_iter((1..).zip(kinds).map(|(index, kind)| StateEntry {
             position: Position { term: 1, index },
             kind,
@@ -35,7 +45,7 @@ fn commands_of_every_kind_give_the_same_outcomes_and_digest_across_restarts() {
         let [directory, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
         let (online, mut options) = (open(other.path()), bulk());
         options.bulk_memory_bytes = memory;
-        for (part, entries) in entries.chunks(75).enumerate() {
+        for (part, entries) in entries.chunks(part_entries).enumerate() {
             // A node continues on the tables of the import.
             options.bulk = part < 3;
             let stores = open_with(directory.path(), &options).unwrap();

@@ -34,9 +34,13 @@ fn killed_at_any_moment_nothing_acknowledged_is_lost_and_replay_is_equal() {
     if let Some(task) = std::env::args().find_map(|it| it.strip_prefix(TASK).map(str::to_owned)) {
         return run_task(&task);
     }
-    for seed in [1, 2, 3] {
-        kill_and_compare(seed);
-    }
+    kill_and_compare(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_kills_lose_nothing() {
+    (2..=3).for_each(kill_and_compare);
 }
 
 fn kill_and_compare(seed: u64) {

@@ -16,7 +16,7 @@ use crate::workload::{Workload, as_read};
 use crate::{households, residents};
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 8, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 2, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn any_grouping_of_a_log_gives_the_model_and_one_digest(seed in any::<u64>()) {
@@ -64,6 +64,12 @@ proptest! {
         prop_assert_eq!(digests[0], digests[1]);
         prop_assert_eq!(digests[0], digests[2]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn any_grouping_of_more_logs_gives_the_model() {
+    (0..4).for_each(|_| any_grouping_of_a_log_gives_the_model_and_one_digest());
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::install::{install, transfer};
 use crate::workload::Workload;
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 4, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn a_snapshot_and_the_tail_of_the_log_are_the_whole_log(seed in any::<u64>()) {
@@ -48,4 +48,10 @@ proptest! {
         };
         assert_eq!(of(&follower), of(&whole), "seed {seed}, snapshot at {at}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_snapshots_and_tails_are_the_whole_log() {
+    (0..3).for_each(|_| a_snapshot_and_the_tail_of_the_log_are_the_whole_log());
 }

@@ -8,7 +8,7 @@ use crate::fixture::{open, run};
 use crate::workload::Workload;
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 4, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn random_commands_give_equal_transitions_over_memory_and_rocksdb(seed in any::<u64>()) {
@@ -33,4 +33,10 @@ proptest! {
         }
         prop_assert!(accepted > 100, "{} commands were accepted", accepted);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_random_commands_give_equal_transitions() {
+    (0..4).for_each(|_| random_commands_give_equal_transitions_over_memory_and_rocksdb());
 }
