@@ -246,7 +246,20 @@ const SMALL: usize = 100;
 /// What the peer takes in on a stream before its handler has read it, in bytes. The connection takes in several such.
 const WINDOW: usize = 1 << 20;
 
+/// The stories run side by side, because each waits ten seconds or more for an answer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stream_without_answers_is_given_up_and_loses_nothing() {
+    futures::future::join_all([
+        what_comes_after_a_stream_was_given_up_goes_out_on_the_next().boxed_local(),
+        a_peer_that_takes_bytes_again_takes_none_from_the_next_stream().boxed_local(),
+        unanswered_appends_are_limited_and_answers_make_room().boxed_local(),
+        a_full_window_does_not_keep_the_lock_on_what_is_to_be_sent().boxed_local(),
+        the_stream_to_a_peer_that_lacks_what_is_purged_ends().boxed_local(),
+        a_link_that_is_cut_is_not_tried_before_there_is_a_request().boxed_local(),
+    ])
+    .await;
+}
+
 async fn what_comes_after_a_stream_was_given_up_goes_out_on_the_next() {
     let mut story = Story::begins().await;
     story.peer.take();
@@ -258,7 +271,6 @@ async fn what_comes_after_a_stream_was_given_up_goes_out_on_the_next() {
     assert_eq!(*story.peer.streams(), [[1], [2]]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_that_takes_bytes_again_takes_none_from_the_next_stream() {
     let mut story = Story::begins().await;
     for index in 1..=10 {
@@ -276,7 +288,6 @@ async fn a_peer_that_takes_bytes_again_takes_none_from_the_next_stream() {
     assert!(on_the_first.iter().all(|index| *index < first_left));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unanswered_appends_are_limited_and_answers_make_room() {
     let mut story = Story::begins().await;
     story.peer.take();
@@ -286,7 +297,6 @@ async fn unanswered_appends_are_limited_and_answers_make_room() {
     assert_eq!(story.next_stream_carries(68).await.last(), Some(&100));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_window_does_not_keep_the_lock_on_what_is_to_be_sent() {
     let mut story = Story::begins().await;
     // The large one fills the window. Behind the small one the transport looks for more to send with it, finds nothing, and sends nothing.
@@ -304,7 +314,6 @@ async fn a_full_window_does_not_keep_the_lock_on_what_is_to_be_sent() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_stream_to_a_peer_that_lacks_what_is_purged_ends() {
     let mut story = Story::begins().await;
     story.peer.take();
@@ -322,7 +331,6 @@ async fn the_stream_to_a_peer_that_lacks_what_is_purged_ends() {
 }
 
 /// openraft pauses between two tries before it gives out a request.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_link_that_is_cut_is_not_tried_before_there_is_a_request() {
     let mut story = Story::begins().await;
     story.links.cut([2], []);

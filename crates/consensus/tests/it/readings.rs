@@ -266,6 +266,7 @@ async fn a_node_that_always_lags_still_says_how_stale_it_is() {
             break;
         }
         assert!(Instant::now() < deadline, "the node grows no fresher");
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
     stores.disk().delay_syncs(Duration::ZERO);
 }

@@ -100,13 +100,16 @@ async fn a_leader_whose_checkpoint_has_rotted_sends_a_new_one() {
     }
 }
 
-/// Three voters, and a province that is down and needs a snapshot, which takes some seconds.
+/// Three voters, and two provinces that are down and need a snapshot, which takes some seconds.
 struct LeftBehind {
     cluster: Cluster,
     leader: u64,
+    /// What each voter had sent before this transfer.
+    sent_before: [u64; 3],
 }
 
 const PROVINCE: u64 = 4;
+const OTHER_PROVINCE: u64 = 5;
 const SLOW: u64 = 1 << 20;
 /// A receiver reports progress after each MiB. Until then, the leader does not know that a part
 /// has arrived, and may choose another voter. The second MiB leaves time for the report.
@@ -114,23 +117,34 @@ const REPORTED: u64 = 2 << 20;
 
 impl LeftBehind {
     async fn new() -> Self {
-        let mut cluster = Cluster::new(3, 1, SMALL);
+        let mut cluster = Cluster::new(3, 2, SMALL);
         cluster.snapshot_rate = NonZeroU64::new(SLOW);
         cluster.start_all().await;
         cluster.propose(0..5).await;
-        cluster.caught_up(PROVINCE).await;
-        cluster.kill(PROVINCE).await;
+        for province in [PROVINCE, OTHER_PROVINCE] {
+            cluster.caught_up(province).await;
+            cluster.kill(province).await;
+        }
         // About 3 MB when fully compacted, which is well above `REPORTED`.
         for round in 1..200 {
             cluster.propose(round * 500..round * 500 + 500).await;
         }
+        Self {
+            leader: cluster.leader().await,
+            cluster,
+            sent_before: [0; 3],
+        }
+    }
+
+    /// Prepares the voters for one transfer.
+    async fn prepare(&mut self) {
         // Whoever sends has one that covers everything, and takes no other.
         for voter in 1..=3 {
-            cluster.caught_up(voter).await;
-            cluster.snapshot_of_everything(voter).await;
+            self.cluster.caught_up(voter).await;
+            self.cluster.snapshot_of_everything(voter).await;
         }
-        let leader = cluster.leader().await;
-        Self { cluster, leader }
+        self.leader = self.cluster.leader().await;
+        self.sent_before = [1, 2, 3].map(|id| self.cluster.consensus(id).snapshot_bytes_sent());
     }
 
     /// What a voter has to send: the sizes of its files.
@@ -148,7 +162,9 @@ impl LeftBehind {
     /// What each running voter has sent.
     fn sent(&self) -> Vec<(u64, u64)> {
         let voters = self.cluster.running().into_iter().filter(|id| *id <= 3);
-        let sent = |id| self.cluster.consensus(id).snapshot_bytes_sent();
+        let sent = |id: u64| {
+            self.cluster.consensus(id).snapshot_bytes_sent() - self.sent_before[id as usize - 1]
+        };
         voters.map(|id| (id, sent(id))).collect()
     }
 
@@ -177,8 +193,8 @@ impl LeftBehind {
         }
     }
 
-    async fn arrived(&self) {
-        let status = self.cluster.caught_up(PROVINCE).await;
+    async fn arrived(&self, province: u64) {
+        let status = self.cluster.caught_up(province).await;
         assert!(status.snapshot.is_some(), "by a snapshot: {status:?}");
         self.cluster.propose(1_000..1_010).await;
         self.cluster.assert_equal().await;
@@ -186,9 +202,10 @@ impl LeftBehind {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_province_that_was_cut_short_goes_on_with_the_same_voter_which_does_not_lead() {
+async fn a_transfer_that_was_cut_short_goes_on_with_the_same_follower_unless_that_is_lost() {
     for _ in 0..5 {
         let mut behind = LeftBehind::new().await;
+        behind.prepare().await;
         let term = behind.term();
         behind.cluster.start(PROVINCE).await;
         let donor = behind.well_under_way().await;
@@ -197,7 +214,7 @@ async fn a_province_that_was_cut_short_goes_on_with_the_same_voter_which_does_no
         let most = bytes + behind.twice(donor);
         behind.cluster.kill(PROVINCE).await;
         behind.cluster.start(PROVINCE).await;
-        behind.arrived().await;
+        behind.arrived(PROVINCE).await;
         if behind.term() != term {
             // Another leader asks another voter, and rightly.
             continue;
@@ -208,17 +225,16 @@ async fn a_province_that_was_cut_short_goes_on_with_the_same_voter_which_does_no
             let most = if id == donor { most } else { 0 };
             assert!(sent <= most, "node {id} sent {sent} of {bytes}");
         }
-        return;
+        return when_the_voter_that_sends_is_lost_another_one_does(&mut behind).await;
     }
     panic!("there was an election each time");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_the_voter_that_sends_is_lost_another_one_does() {
-    let mut behind = LeftBehind::new().await;
-    behind.cluster.start(PROVINCE).await;
+async fn when_the_voter_that_sends_is_lost_another_one_does(behind: &mut LeftBehind) {
+    behind.prepare().await;
+    behind.cluster.start(OTHER_PROVINCE).await;
     let donor = behind.well_under_way().await;
     behind.cluster.kill(donor).await;
-    behind.arrived().await;
+    behind.arrived(OTHER_PROVINCE).await;
     assert!(behind.sent().iter().any(|(_, sent)| *sent > 0));
 }
