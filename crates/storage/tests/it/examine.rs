@@ -173,9 +173,7 @@ fn each_breach_is_found_and_told_with_its_promise() {
     plant(Invariant::HistoryIsGapless, &|memory| {
         let person = memory.married();
         let older = VersionNumber(person.version.get() - 1);
-        memory
-            .0
-            .remove(&schema::version_key(person.person, older)[..]);
+        memory.remove(&schema::version_key(person.person, older)[..]);
     });
     plant(Invariant::NumbersLeadHome, &|memory| {
         let key = memory.key(schema::PIN);

@@ -199,9 +199,7 @@ fn the_migration_builds_the_indexes_between_writes_and_verify_checks_them() {
         }
         for tag in 0xd0..=0xd2 {
             let mut damaged = state.0.clone();
-            damaged
-                .0
-                .remove(state.0.0.keys().find(|it| it[0] == tag).unwrap());
+            damaged.remove(state.0.0.keys().find(|it| it[0] == tag).unwrap());
             let found = StateView::over(damaged).examine(1, |_| true).unwrap();
             assert_eq!(found.breaches.len(), 1, "{tag:#x}");
         }
