@@ -383,6 +383,23 @@ fn items_that_are_undone_entered_twice_or_of_a_transferred_officer_need_review()
     let mut api = Api::start(4, "");
     set_cut(&api, true);
     let undone = queue(&api, "register_birth", birth("Bình", &vinh()));
+
+    let request = queueing(&api, "register_birth", birth("An", &vinh()));
+    let twice =
+        json!({"tracking": at_office(&api, WARD, "/commands", &request)["item"]["tracking"]});
+    let earlier = api.ok(
+        COLLEAGUE,
+        "/commands",
+        &json!({"command": request["command"]}),
+    );
+    let item = queue(&api, "register_birth", birth("Cường", &vinh()));
+
+    let request = queueing(&api, "register_birth", birth("Dũng", &vinh()));
+    let transferred = at_office(&api, COLLEAGUE, "/commands", &request);
+    assert_eq!(transferred["outcome"], "queued", "{transferred}");
+    let transferred = json!({"tracking": transferred["item"]["tracking"]});
+    set_officer(&api, "lan", "16690", false);
+
     // What a restore to an earlier time leaves behind.
     let store = api.cluster.nodes[LEARNER]
         .as_ref()
@@ -400,22 +417,6 @@ fn items_that_are_undone_entered_twice_or_of_a_transferred_officer_need_review()
     api.cluster.stop(LEARNER);
     api.cluster.restart(LEARNER);
     assert!(reaches(&api, &undone, "waiting")["accepted"].is_null());
-
-    let request = queueing(&api, "register_birth", birth("An", &vinh()));
-    let twice =
-        json!({"tracking": at_office(&api, WARD, "/commands", &request)["item"]["tracking"]});
-    let earlier = api.ok(
-        COLLEAGUE,
-        "/commands",
-        &json!({"command": request["command"]}),
-    );
-    let item = queue(&api, "register_birth", birth("Cường", &vinh()));
-
-    let request = queueing(&api, "register_birth", birth("Dũng", &vinh()));
-    let transferred = at_office(&api, COLLEAGUE, "/commands", &request);
-    assert_eq!(transferred["outcome"], "queued", "{transferred}");
-    let transferred = json!({"tracking": transferred["item"]["tracking"]});
-    set_officer(&api, "lan", "16690", false);
     set_cut(&api, false);
 
     assert_eq!(reaches(&api, &undone, "needs_review")["reason"], "undone");
