@@ -34,7 +34,7 @@ MINUTES ?= 10
 # The number of seeds that make sim-long runs, and the first one.
 SEEDS ?= 1000
 FROM ?= 301
-TEST_THREADS ?= $$(($$(nproc) + 2))
+TEST_THREADS ?= $$(($$(nproc) + 4))
 
 # What a cold and a warm build need, with the demo's data.
 DISK_GIB_COLD := 12

@@ -100,12 +100,7 @@ mod compatibility {
 
 #[test]
 fn faults_of_commands_come_from_the_table_of_reasons() {
-    let folders = [
-        "domain/src/values",
-        "domain/src/persons",
-        "domain/src/residence",
-        "wire/src/command",
-    ];
+    let folders = ["domain/src", "wire/src/command"];
     let source = folders.map(source_of).concat();
     let calls = ["Fault::new(", "gather.add("]
         .into_iter()
