@@ -37,8 +37,10 @@ impl Repository {
     }
 
     async fn rekey_all(&self, retired: &Keys, dry_run: bool) -> Result<Rekeyed> {
-        let mut result = Rekeyed::default();
-        result.dry_run = dry_run;
+        let mut result = Rekeyed {
+            dry_run,
+            ..Rekeyed::default()
+        };
         let mut names = Vec::from([MARKER, SPARE_MARKER, VERIFIED, CONFLICT].map(String::from));
         let tops = [
             ACCEPTED,

@@ -52,7 +52,6 @@ pub struct Destination {
 
 /// What a restore knows about the cluster, beyond the repository.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Surroundings {
     /// Returns the voters that are running.
     pub probe: Option<Box<dyn Fn() -> BoxFuture<'static, Vec<Probed>> + Send + Sync>>,

@@ -22,7 +22,6 @@ pub struct Settings {
 
 /// When nodes take, verify and prune backups. A time of zero turns its feature off.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Schedule {
     /// The time between two backups.
     pub every: Duration,

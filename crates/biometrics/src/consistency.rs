@@ -13,7 +13,6 @@ const REPEAT_THRESHOLD: f32 = 11.0;
 
 /// What a capture's own images say about its rolled fingers, by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct Consistency {
     /// Fingers that count: each is found in its flat image, and is no repeat.
     pub confirmed: Vec<u8>,

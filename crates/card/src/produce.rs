@@ -19,9 +19,8 @@ const PORTRAIT_BYTES_MAX: usize = 32_000;
 const FINGER_BYTES: usize = 10_000;
 const BIRTH_PLACE: &str = "place of birth registration";
 
-/// What a package needs beyond [`CardData`] and [`Images`]. Start from the default.
+/// What a package needs beyond [`CardData`] and [`Images`].
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct ProduceOptions {
     /// The room for all `EF.*` files together. The default is 64 KiB.
     pub chip_bytes: usize,

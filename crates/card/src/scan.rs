@@ -21,7 +21,6 @@ pub struct Scan {
 
 /// The details in a QR string, which identify a card without a serial.
 #[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Holder {
     /// In NFC, with single spaces.
     pub name: String,

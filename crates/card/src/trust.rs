@@ -16,7 +16,6 @@ use crate::tlv::{SEQUENCE, bits, descend, elements, sequence, significant, tagge
 
 /// Why a document signer cannot be trusted.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum TrustError {
     #[error("cannot read {path}")]
     Read { path: PathBuf, source: io::Error },

@@ -39,7 +39,6 @@ const OFFER_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Why a donor did not refill the node.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RefillError {
     /// The node is no longer a member, or predates a restore.
     #[error("this node was permanently removed from the cluster")]

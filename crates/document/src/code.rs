@@ -24,7 +24,6 @@ const LONG_FACT_BYTES: usize = 60;
 const TRACKING_SIGNS: usize = 17;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Invalid {
     #[error("this is not a document's code, or it is incomplete")]
     Malformed,
@@ -82,7 +81,6 @@ pub struct Claims {
 }
 
 /// The claims of a code whose signature matches.
-#[non_exhaustive]
 pub struct Verified {
     pub claims: Claims,
     pub kind: &'static Kind,

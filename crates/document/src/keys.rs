@@ -18,7 +18,6 @@ pub const KEY_SET_FILE: &str = "document-keys.json";
 pub(crate) const ALGORITHM: &str = "ES256";
 
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum KeyError {
     #[error("not a P-256 private key in PKCS#8 PEM form")]
     PrivateKey,

@@ -17,7 +17,6 @@ pub enum Subject {
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Kind {
     pub subject: Subject,
     pub name: &'static str,

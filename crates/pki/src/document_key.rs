@@ -10,7 +10,6 @@ use crate::{PkiError, files, node_directory};
 
 /// The document keys after a change.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct DocumentKeys {
     /// The id of the key that signs.
     pub current: String,

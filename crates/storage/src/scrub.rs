@@ -15,7 +15,6 @@ const ITERATOR_BYTES: u64 = 64 << 20;
 
 /// Why a scrub did not finish.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ScrubError {
     /// Stored content is damaged. The caller decides whether to stop the node.
     #[error(transparent)]

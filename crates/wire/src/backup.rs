@@ -224,7 +224,6 @@ pub struct RestoredState {
 
 /// The result of retiring keys.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Rekeyed {
     /// Whether nothing was written.
     pub dry_run: bool,

@@ -18,7 +18,7 @@ pub fn state_of(outcome: &Outcome) -> (State, Reason) {
             Hold::Withdrawn => return (State::Withdrawn, Reason::Unspecified),
             Hold::OfficerSuspended => Reason::OfficerSuspended,
             Hold::ProbableDuplicate => Reason::ProbableDuplicate,
-            _ => Reason::Refused,
+            Hold::Refused => Reason::Refused,
         },
         Err(_) => Reason::Rejected,
     };

@@ -27,7 +27,6 @@ pub(super) fn current() -> Option<Host> {
 
 /// Why a task gave no result.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum JoinError {
     /// Its host was killed, or the run ended.
     #[error("the task was cancelled")]

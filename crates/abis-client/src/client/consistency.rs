@@ -18,7 +18,6 @@ const PAIRS_AT_ONCE: usize = 12;
 
 /// What a capture's own images say about its rolled fingers, by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
 pub struct Consistency {
     /// Fingers that count: each is found in its flat image, and is no repeat.
     pub confirmed: Vec<u8>,

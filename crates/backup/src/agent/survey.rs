@@ -33,7 +33,6 @@ pub(super) type Listed = std::result::Result<Option<i64>, String>;
 
 /// What a voter knows of its repository. Each problem has its description.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct BackupStatus {
     /// The URL; empty if the node has no repository.
     pub repository: String,

@@ -7,8 +7,10 @@ use crate::fixture::{Fixture, person};
 const FILES: [&str; 4] = ["EF.DG14", "EF.DG15", "chip-keys.p7m", "EF.CardAccess"];
 
 fn issue(f: &Fixture, name: &str, printer: &str) -> Package {
-    let mut options = ProduceOptions::default();
-    options.printer = Some(PrinterKey::from_file(f.path(printer)).unwrap());
+    let options = ProduceOptions {
+        printer: Some(PrinterKey::from_file(f.path(printer)).unwrap()),
+        ..ProduceOptions::default()
+    };
     let package = f.produce_with(&person(), &options).unwrap();
     package.write(f.path(name)).unwrap();
     f.verify(name).unwrap();

@@ -224,8 +224,10 @@ fn card_outlives_its_signer_only_if_allowed() {
         Err(SignerError::Validity { .. })
     ));
     f.signer = Signer::from_key_file_at(cert, key, then).unwrap();
-    let mut options = ProduceOptions::default();
-    options.signed_at = Some(then);
+    let options = ProduceOptions {
+        signed_at: Some(then),
+        ..ProduceOptions::default()
+    };
     assert!(matches!(
         f.produce_with(&person(), &options),
         Err(ProduceError::Signer(SignerError::Outlived(_)))

@@ -151,12 +151,13 @@ pub(crate) struct Import {
 
 impl Import {
     fn settings(&self) -> Result<Settings, Failure> {
-        let mut settings = Settings::default();
-        settings.table = self.table.options();
-        settings.map.clone_from(&self.map);
-        settings.supplied.clone_from(&self.set);
-        settings.ethnic_codes = self.ethnic_codes;
-        settings.include_hidden = self.include_hidden;
+        let mut settings = Settings {
+            table: self.table.options(),
+            map: self.map.clone(),
+            supplied: self.set.clone(),
+            ethnic_codes: self.ethnic_codes,
+            include_hidden: self.include_hidden,
+        };
         let office = self.office.iter().map(|it| format!("office={it}"));
         let number = self
             .document

@@ -22,7 +22,6 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A member's digest at a mark.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ReplicaDigest {
     /// The member has not reached the mark, or is still hashing.
     Pending,
@@ -34,7 +33,6 @@ pub enum ReplicaDigest {
 
 /// What the digests at one mark show.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Comparison {
     /// A majority of the voters, and of all members that reported, has this digest.
     Majority(Bytes),

@@ -20,7 +20,6 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A node that is running.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Probed {
     /// Its name.
     pub node: String,

@@ -6,7 +6,6 @@ use crate::CalendarDate;
 
 /// The exceptions to a working week of Monday to Friday.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Calendar {
     /// Days off.
     pub holidays: BTreeSet<CalendarDate>,

@@ -9,7 +9,6 @@ const FIRST_YEAR: u16 = 2012;
 
 /// The facts of one imported card. Its PIN and issue date identify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ExistingCard {
     /// The issue date.
     pub issued: CalendarDate,
@@ -27,7 +26,6 @@ pub struct ExistingCard {
 
 /// What an import says about a card's expiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum StatedExpiry {
     /// Nothing: the law on the issue date decides.
     ByLaw,

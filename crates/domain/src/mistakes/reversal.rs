@@ -9,7 +9,6 @@ use crate::{
 
 /// How a command that was entered in error is taken back: a column of the command table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reversal {
     /// With [`RevertEvent`], by an office and a document that could enter this other command.
     Revert(CommandName),
@@ -23,7 +22,6 @@ pub enum Reversal {
 
 coded! {
     /// A step towards taking back an event.
-    #[non_exhaustive]
     RevertStep {
         /// Takes the event back, or corrects its date.
         Revert = 1 "REVERT",
@@ -36,7 +34,6 @@ coded! {
 
 /// Takes back an event in a person's history, or corrects its date.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RevertEvent {
     /// The step.
     pub step: RevertStep,
@@ -71,7 +68,6 @@ impl RevertEvent {
 
 /// Withdraws a reform that is not yet in force. It keeps its number and its country codes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WithdrawReform {
     /// The reform.
     pub number: ReformNumber,
@@ -79,17 +75,8 @@ pub struct WithdrawReform {
     pub reason: Reason,
 }
 
-impl WithdrawReform {
-    /// Returns the command.
-    #[must_use]
-    pub const fn new(number: ReformNumber, reason: Reason) -> Self {
-        Self { number, reason }
-    }
-}
-
 coded! {
     /// Why an entry cannot be taken back or given another date.
-    #[non_exhaustive]
     RevertRule {
         /// The number is wrong.
         NotFound = 1 "there is no such version or reform",
@@ -126,7 +113,6 @@ coded! {
 
 /// The entry that a refusal names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum EntryRef {
     /// An event in a person's history.
     Event {

@@ -15,7 +15,6 @@ use crate::{
 
 coded! {
     /// Why a queued command was not executed.
-    #[non_exhaustive]
     Hold {
         /// The officer was suspended, or lost the role or the certificate.
         OfficerSuspended = 1 "the queued command needs review: its officer is no longer authorised",

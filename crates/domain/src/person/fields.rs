@@ -94,7 +94,6 @@ pub const FIELDS: &[FieldInfo] = {
 
 /// A row of [`FIELDS`].
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct FieldInfo {
     /// The field.
     pub field: PersonField,

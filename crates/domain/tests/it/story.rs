@@ -337,7 +337,8 @@ impl Registry {
             CommandName::WithdrawRevert => self.revert(given, RevertStep::Withdraw),
             CommandName::WithdrawReform => {
                 let number = ReformNumber(given.get("number").unwrap().parse().unwrap());
-                Command::WithdrawReform(Box::new(WithdrawReform::new(number, reason(given))))
+                let reason = reason(given);
+                Command::WithdrawReform(Box::new(WithdrawReform { number, reason }))
             }
             CommandName::BarParent | CommandName::LiftParentBar => {
                 Command::ParentBar(Box::new(banyan_domain::registers::ParentBarCommand {

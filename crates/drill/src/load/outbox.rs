@@ -18,7 +18,6 @@ const CUT_OFF_WITHIN: Duration = Duration::from_secs(20);
 
 /// A site's registrar, working at the site's first node.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Office {
     pub client: Client,
     pub node: String,
@@ -26,7 +25,6 @@ pub struct Office {
 
 /// What an office keeps of a command that it handed in.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Paper {
     pub key: IdempotencyKey,
     pub command: v1::Command,

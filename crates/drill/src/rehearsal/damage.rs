@@ -14,7 +14,6 @@ use crate::cluster::LocalCluster;
 /// What is done to the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Damage {
     /// One bit of the state is flipped; the node repairs itself.
     Rot,
@@ -24,7 +23,6 @@ pub enum Damage {
 
 /// Why there is no plan to damage a node.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum DamageError {
     #[error(transparent)]
     Plan(#[from] PlanError),

@@ -20,7 +20,6 @@ use crate::values::{self, Font};
 
 /// What the user says about a list that the file itself does not.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Settings {
     /// The encoding and the sheet.
     pub table: Options,
@@ -33,7 +32,6 @@ pub struct Settings {
 }
 
 /// One row of a list.
-#[non_exhaustive]
 pub struct Row {
     /// First line of the row in the file, from 1.
     pub line: u64,

@@ -12,7 +12,6 @@ use crate::table::Options;
 
 /// How a table is read as forms.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Settings {
     /// The encoding and the sheet.
     pub table: Options,
@@ -56,7 +55,6 @@ impl std::fmt::Display for Supplied {
 
 /// The two official numberings of ethnic groups, which differ in 37 codes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum EthnicCodes {
     /// That of QCVN 109, which the registry stores.
     Qcvn,

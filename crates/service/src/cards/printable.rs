@@ -50,7 +50,9 @@ pub(crate) fn fault(
         issued,
         expires: None,
     };
-    let mut options = ProduceOptions::default();
-    options.birth_registration_place = birth_registration_place;
+    let options = ProduceOptions {
+        birth_registration_place,
+        ..ProduceOptions::default()
+    };
     Ok(check_printable(&data, &options).err())
 }

@@ -96,7 +96,7 @@ async fn compare_digests(service: &Service) -> Result<Outcome, String> {
     let majority = match result {
         Comparison::Majority(digest) => digest,
         Comparison::Split => return Err(format!("the replicas differ at index {index}")),
-        _ => return Err("too few voters reported a digest".to_owned()),
+        Comparison::Incomplete => return Err("too few voters reported a digest".to_owned()),
     };
     let odd = digests.iter().filter(|(_, digest)| **digest != majority);
     for (node, _) in odd {

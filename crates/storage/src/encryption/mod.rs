@@ -268,7 +268,6 @@ impl Encryption {
 
 /// The files of one directory under one key.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct KeyUsage {
     /// Empty, or the name of a directory that a restore has set aside.
     pub directory: String,

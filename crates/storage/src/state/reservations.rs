@@ -28,7 +28,6 @@ use crate::fault::Fault;
 
 /// A kind of number that a counter gives out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Series {
     /// Person record ids.
     Persons = 1,

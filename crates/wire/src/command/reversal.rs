@@ -34,7 +34,7 @@ pub(super) fn to_kind(revert: &RevertEvent) -> Kind {
     match revert.step {
         RevertStep::Revert => Kind::RevertEvent(message),
         RevertStep::Withdraw => Kind::WithdrawRevert(message),
-        _ => Kind::RequestRevert(message),
+        RevertStep::Request => Kind::RequestRevert(message),
     }
 }
 
@@ -44,7 +44,8 @@ pub(super) fn read_withdrawal(withdraw: &v1::WithdrawReform) -> Result<Command, 
         gather.missing("number");
     }
     let reason = gather.value("reason", Text::new(&withdraw.reason));
-    let command = reason.map(|it| WithdrawReform::new(ReformNumber(withdraw.number), it));
+    let number = ReformNumber(withdraw.number);
+    let command = reason.map(|reason| WithdrawReform { number, reason });
     gather.finish(command.map(Box::new).map(Command::WithdrawReform))
 }
 

@@ -20,7 +20,7 @@ impl Cause {
         }
     }
 
-    /// Names a variant of a released enum: `Rule::OneSpouse` becomes `rule.one_spouse`.
+    /// Names a variant of an enum: `Rule::OneSpouse` becomes `rule.one_spouse`.
     #[must_use]
     pub fn of(family: &str, variant: &impl Debug) -> Self {
         let mut reason = family.to_owned();
@@ -118,7 +118,7 @@ pub(super) fn of_rejection(rejection: &Rejection) -> Vec<Cause> {
                     &[person, version, command, entered],
                 )),
                 Some(EntryRef::Reform(number)) => Some(Cause::new("entry.reform", &[&number.0])),
-                _ => None,
+                None => None,
             };
             [Cause::of("revert", rule)]
                 .into_iter()

@@ -8,7 +8,6 @@ use crate::v1;
 
 /// A parent's bar from a child's documents.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ParentBar {
     /// The parent's PIN.
     pub pin: String,

@@ -133,7 +133,6 @@ row! {
 
 /// A month's changes to the population of a unit and its subunits.
 #[derive(Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MonthlyReport {
     pub total: MonthlyFigures,
     pub parts: Vec<MonthlyFigures>,

@@ -327,7 +327,7 @@ fn store_entry(stored: &mut StoredRejection, entry: Option<EntryRef>) {
             stored.entered = Some(date_to_wire(entered));
         }
         Some(EntryRef::Reform(number)) => stored.reform = number.0,
-        _ => {}
+        None => {}
     }
 }
 

@@ -84,11 +84,12 @@ impl Import {
             let file = File::open(&self.file).map_err(|error| cannot_read(&self.file, &error))?;
             Box::new(BufReader::new(file))
         };
-        let mut settings = cards::Settings::default();
-        settings.table = self.table.options();
-        settings.map.clone_from(&self.map);
-        settings.include_hidden = self.include_hidden;
-        settings.remove = self.remove;
+        let settings = cards::Settings {
+            table: self.table.options(),
+            map: self.map.clone(),
+            include_hidden: self.include_hidden,
+            remove: self.remove,
+        };
         let format = self
             .format
             .map(Format::from)

@@ -9,7 +9,6 @@ use crate::values::level::FeatureLevel;
 
 /// The subject of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum CommandFamily {
     /// A person's record.
     Persons,
@@ -27,7 +26,6 @@ pub enum CommandFamily {
 
 /// The offices that may submit a command. [`policy`](crate::law::policy) also opens two to citizens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Submitters {
     /// The centre, and registrars within the limits that [`policy`](crate::law::policy) sets.
     Offices,
@@ -39,7 +37,6 @@ pub enum Submitters {
 
 /// One row of the command table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CommandMetadata {
     /// The subject.
     pub family: CommandFamily,

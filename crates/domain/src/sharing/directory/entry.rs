@@ -181,7 +181,6 @@ pub struct EntryVersion {
 
 /// Further settings of an officer or a purpose.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Terms {
     /// The only office code under which an officer submits commands.
     pub office: Option<Office>,

@@ -12,7 +12,6 @@ const RETRY_DEFAULT: Duration = Duration::from_secs(300);
 
 /// The result of one step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Outcome {
     /// The run is complete.
     Done,
@@ -24,7 +23,6 @@ pub enum Outcome {
 
 /// What a step may use.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct Run<'a> {
     /// The node's service.
     pub service: &'a Service,

@@ -7,7 +7,6 @@ use crate::Service;
 /// Each node evaluates a placement by itself. During an election or a partition, two nodes may
 /// briefly both be selected, so jobs must be safe to run twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Placement {
     /// Voters and learners.
     EveryNode,

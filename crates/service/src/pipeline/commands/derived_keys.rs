@@ -22,7 +22,7 @@ const CALLERS_MAX: usize = 16;
 
 /// The state of a request.
 #[derive(Debug, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "a released type")]
+#[expect(clippy::large_enum_variant, reason = "short-lived, one per request")]
 pub enum Progress {
     /// It was accepted. Findings are omitted, and the PIN is the current one.
     Accepted(v1::Accepted),

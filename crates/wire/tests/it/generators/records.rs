@@ -55,7 +55,8 @@ pub(super) fn command() -> BoxedStrategy<Command> {
             }))
         }),
         (1_u32.., text()).prop_map(|(number, reason)| {
-            Command::WithdrawReform(Box::new(WithdrawReform::new(ReformNumber(number), reason)))
+            let number = ReformNumber(number);
+            Command::WithdrawReform(Box::new(WithdrawReform { number, reason }))
         }),
         (pin(), 1_u32.., of(principal()), text()).prop_map(|(pin, version, principal, reason)| {
             let expected_version = VersionNumber(version);
