@@ -17,7 +17,7 @@ use super::{
     network::Network,
     node::{Node, Nodes, Registry, Settings},
     observer::Observer,
-    peers::{Answer, Net, Request},
+    peers::{Answer, Net},
     plan::Plan,
     runtime::{Simulated, now, outside},
 };
@@ -347,6 +347,3 @@ impl Nation {
         self.0.plan.settings
     }
 }
-
-/// What a nation is asked over its network.
-pub type Asked = Request;

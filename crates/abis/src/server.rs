@@ -82,11 +82,6 @@ impl Server {
         })
     }
 
-    /// The address of the OSIA listener.
-    pub fn address(&self) -> SocketAddr {
-        self.address
-    }
-
     /// The URL for clients.
     pub fn url(&self) -> String {
         format!("https://{}", self.address)

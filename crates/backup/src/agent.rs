@@ -125,21 +125,6 @@ impl Agent {
         })
     }
 
-    /// Creates an agent that archives until `runtime` ends, for a program without a job driver.
-    pub fn start(replica: Replica, settings: Settings, runtime: &Handle) -> Arc<Self> {
-        let agent = Self::new(replica, settings, Schedule::default(), runtime);
-        let this = Arc::clone(&agent);
-        runtime.spawn(async move {
-            loop {
-                tokio::time::sleep(this.settings.interval).await;
-                if let Err(error) = this.archive(false).await {
-                    tracing::warn!(%error, "archiving failed");
-                }
-            }
-        });
-        agent
-    }
-
     /// The time between two rounds of archiving.
     pub fn interval(&self) -> Duration {
         self.settings.interval

@@ -52,14 +52,6 @@ impl Comparison {
             .any(|node| matches!(node, NodeDigest::Unknown { .. }))
     }
 
-    /// Keys hashed, where the nodes agree.
-    pub fn entries(&self) -> Option<u64> {
-        match self.nodes.values().next()? {
-            NodeDigest::Ready { entries, .. } if self.equal() => Some(*entries),
-            _ => None,
-        }
-    }
-
     /// What is wrong, for people.
     pub fn explain(&self) -> String {
         let lines: Vec<String> = self

@@ -62,9 +62,6 @@ pub enum PermittedRole {
     Learner,
 }
 
-/// The name of [`PermittedRole`] in release 0.1.
-pub use PermittedRole as Standing;
-
 /// Which of the authorities must have signed a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Authority {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use banyan_domain::FeatureLevel;
 use banyan_service::cluster::health::Waivers;
 use banyan_storage::KeyError;
-use banyan_topology::{Node, Site, Topology, TopologyError};
+use banyan_topology::{Node, Topology, TopologyError};
 use toml::Value;
 
 use super::fault::{ConfigFault, ConfigFaults, LoadError};
@@ -29,7 +29,6 @@ pub struct NodeConfig {
     topology_file: PathBuf,
     topology: Topology,
     node: Node,
-    site: Site,
     data_dir: PathBuf,
     feature_level_max: FeatureLevel,
     tls: TlsFiles,
@@ -170,12 +169,6 @@ impl NodeConfig {
     #[must_use]
     pub fn node(&self) -> &Node {
         &self.node
-    }
-
-    /// The site where it stands.
-    #[must_use]
-    pub fn site(&self) -> &Site {
-        &self.site
     }
 
     /// Where it keeps its stores.
@@ -349,7 +342,6 @@ fn build(
         topology_file: topology_file?,
         topology,
         node,
-        site,
         data_dir: data_dir?,
         tls: TlsFiles::in_dir(tls_dir?),
         allows_tls12: min_version == "1.2",

@@ -75,19 +75,7 @@ pub struct Authorities {
 }
 
 impl Authorities {
-    /// Roots as read by [`super::tls`]; each list holds at least one.
-    #[must_use]
-    pub fn new(
-        cluster: String,
-        node: NodeId,
-        client_roots: Vec<CertificateDer<'static>>,
-        operator_roots: Vec<CertificateDer<'static>>,
-    ) -> Arc<Self> {
-        let issuers = Issuers::new(&client_roots, &operator_roots, &[], &[]);
-        Self::with_issuers(cluster, node, issuers)
-    }
-
-    pub(super) fn with_issuers(cluster: String, node: NodeId, issuers: Arc<Issuers>) -> Arc<Self> {
+    pub(super) fn new(cluster: String, node: NodeId, issuers: Arc<Issuers>) -> Arc<Self> {
         Arc::new(Self {
             cluster,
             node,

@@ -1,4 +1,4 @@
-//! The tower layer that passes each gRPC request through the service's admission.
+//! The tower service that passes each gRPC request through the service's admission.
 //!
 //! It also gives the errors that tonic makes by itself (an oversized message, bytes that are no message) a code of the
 //! registry's, so that a caller never meets a status without a page to read.
@@ -22,7 +22,7 @@ use http::{Extensions, HeaderMap, Request, Response};
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::body::Body;
-use tower::{Layer, Service};
+use tower::Service;
 
 use super::authorisation::{self, GRPC, Row};
 use super::authority::{Authenticated, IdentityFault};
@@ -34,18 +34,6 @@ use super::refusals::Refusals;
 /// Who sent a request; put into its extensions by the gate.
 #[derive(Debug, Clone)]
 pub struct Caller(pub Arc<Authenticated>);
-
-/// Puts a [`Gate`] before a service.
-#[derive(Clone)]
-pub struct GateLayer(pub Arc<Gate>);
-
-impl<S> Layer<S> for GateLayer {
-    type Service = Gated<S>;
-
-    fn layer(&self, inner: S) -> Gated<S> {
-        Gated::new(Arc::clone(&self.0), None, inner)
-    }
-}
 
 /// A service behind the gate.
 #[derive(Clone)]

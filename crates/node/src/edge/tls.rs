@@ -11,7 +11,6 @@ use rustls_pki_types::{CertificateDer, CertificateRevocationListDer};
 use super::authority::Authorities;
 use super::issuers::Issuers;
 use crate::certificates::PemFiles;
-use crate::config::TlsFiles;
 
 /// Why the certificates of a node could not be used.
 #[derive(Debug, thiserror::Error)]
@@ -102,10 +101,6 @@ impl EdgeTls {
     ///
     /// # Errors
     /// [`TlsError`] when a file is missing, is not PEM or holds no certificate.
-    pub fn load(files: &TlsFiles) -> Result<Self, TlsError> {
-        Self::parse(&PemFiles::read(files))
-    }
-
     pub(crate) fn parse(files: &PemFiles) -> Result<Self, TlsError> {
         let paths = &files.paths;
         let crls = files.crls()?;
@@ -129,7 +124,7 @@ impl EdgeTls {
     /// Who may be behind a certificate of these authorities, for actors that this node admits.
     #[must_use]
     pub fn authorities(&self, cluster: &str, node: NodeId) -> Arc<Authorities> {
-        Authorities::with_issuers(cluster.to_owned(), node, Arc::clone(&self.issuers))
+        Authorities::new(cluster.to_owned(), node, Arc::clone(&self.issuers))
     }
 
     /// A server configuration: the node's server certificate, client certificates checked against both authorities.

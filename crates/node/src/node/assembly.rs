@@ -36,9 +36,6 @@ use crate::edge::grpc::{self, GrpcParts};
 use crate::edge::http::{self, HttpParts};
 use crate::readiness::Readiness;
 
-/// Consensus as a node runs it: on tokio, over the real stores.
-pub type NodeConsensus = Consensus;
-
 /// The longest that a stopping leader waits for its successor.
 const HAND_OVER_MAX: Duration = Duration::from_secs(5);
 /// The longest that a stopping node waits for its stores to close. What is in memory was flushed before.
@@ -54,7 +51,7 @@ pub struct Node {
     certificates: Arc<Certificates>,
     config: NodeConfig,
     readiness: Arc<Readiness>,
-    consensus: NodeConsensus,
+    consensus: Consensus,
     stores: Stores,
     service: OnceLock<Service>,
     ended: watch::Receiver<Option<Ended>>,
@@ -230,12 +227,6 @@ impl Node {
                 then(cause);
             }
         });
-    }
-
-    /// Whether the node is alive and serves.
-    #[must_use]
-    pub fn readiness(&self) -> &Readiness {
-        &self.readiness
     }
 
     /// The certificates in use.
@@ -509,7 +500,7 @@ impl Node {
 }
 
 /// If this node has moved, the others may have too, and nobody could then be elected to record it.
-async fn follow_move(config: &NodeConfig, consensus: &NodeConsensus) {
+async fn follow_move(config: &NodeConfig, consensus: &Consensus) {
     // Raft publishes the membership shortly after its start.
     let published = consensus.wait_for(Duration::from_secs(2), |it| it.term > 0);
     let _late = published.await;

@@ -20,8 +20,8 @@ use banyan_service::pipeline::commands::batch::{Batch, prepare_import};
 use banyan_service::pipeline::errors;
 use banyan_storage::ReadView;
 use banyan_storage::{
-    EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StateStore, StoreOptions,
-    Stores, UpgradeStep,
+    EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StoreOptions, Stores,
+    UpgradeStep,
 };
 use banyan_topology::Node;
 use banyan_wire::errors::Code;
@@ -167,12 +167,6 @@ impl Loading {
     #[must_use]
     pub fn id(&self) -> &str {
         &self.id
-    }
-
-    /// The state. It shows the batches that are settled.
-    #[must_use]
-    pub fn state(&self) -> StateStore {
-        self.stores.state.clone()
     }
 
     fn mark(&mut self) -> io::Result<()> {

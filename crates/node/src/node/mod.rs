@@ -19,7 +19,7 @@ mod sign_in;
 mod time;
 mod watch;
 
-pub use assembly::{Node, NodeConsensus};
+pub use assembly::Node;
 pub use banyan_service::cluster::plan::planned_members;
 pub use error::{Ended, StartError};
 pub use examining::{ExamineError, verify};

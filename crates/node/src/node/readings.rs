@@ -1,15 +1,13 @@
 //! Brings the gauges up to date before a scrape.
 
-use banyan_consensus::LogPolicy;
+use banyan_consensus::{Consensus, LogPolicy};
 use banyan_domain::{NodeId, Position, View as _};
 use banyan_service::cluster::metrics::{Metrics, RaftReading, StoreReading};
 use banyan_storage::Stores;
 
-use super::assembly::NodeConsensus;
-
 pub(super) fn refresh(
     metrics: &Metrics,
-    consensus: &NodeConsensus,
+    consensus: &Consensus,
     stores: &Stores,
     policy: &LogPolicy,
 ) {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_consensus::Role;
+use banyan_consensus::{Consensus, Role};
 use banyan_service::Service;
 use banyan_service::cluster::health::{Blocks, Health};
 use banyan_service::cluster::jobs::{Job, Outcome, Placement};
@@ -12,7 +12,6 @@ use tokio_util::sync::CancellationToken;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
-use super::assembly::NodeConsensus;
 use super::error::Ended;
 use super::remedy::fault_behind;
 use crate::readiness::{Readiness, Serves};
@@ -102,7 +101,7 @@ pub(super) async fn report_health(
 const TAKEN_OUT: &str = "a voter reports that this node was permanently removed from the cluster, or that the cluster was restored without it. After a restore, run `banyan backup restore` for this node too";
 
 /// Resolves with the first fault of consensus or of a store, or when this node turns out to be no member any more.
-pub(super) async fn fault(consensus: NodeConsensus, stores: Stores) -> Ended {
+pub(super) async fn fault(consensus: Consensus, stores: Stores) -> Ended {
     let cell = stores.fault();
     let cause = tokio::select! {
         fault = cell.occurred() => fault.to_string(),

@@ -28,12 +28,12 @@ impl Clock for Shown {
     }
 }
 
-fn gate(places: usize) -> GateLayer {
+fn gate(places: usize) -> Arc<Gate> {
     gate_with(places, Box::new(|_| None))
 }
 
-fn gate_with(places: usize, room: BackpressureCheck) -> GateLayer {
-    GateLayer(Arc::new(Gate {
+fn gate_with(places: usize, room: BackpressureCheck) -> Arc<Gate> {
+    Arc::new(Gate {
         room,
         writes: Counter::default(),
         places: ConcurrencyLimiter::new(places),
@@ -44,7 +44,7 @@ fn gate_with(places: usize, room: BackpressureCheck) -> GateLayer {
         refusals: None,
         clock: Arc::new(Shown(Mutex::new(1_000_000))),
         stop: CancellationToken::new(),
-    }))
+    })
 }
 
 fn centre(not_after: i64) -> Peer {
@@ -93,7 +93,7 @@ fn code(answer: &Response<Body>) -> Option<Code> {
 }
 
 /// Calls a service that answers with `answer` through the gate.
-async fn call<F>(gate: &GateLayer, answer: impl Fn() -> F, request: Request<Body>) -> Response<Body>
+async fn call<F>(gate: &Arc<Gate>, answer: impl Fn() -> F, request: Request<Body>) -> Response<Body>
 where
     F: Future<Output = Response<Body>> + Send + 'static,
 {
@@ -103,7 +103,8 @@ where
         let answer = answer.lock().unwrap().take().unwrap();
         async move { Ok::<_, Infallible>(answer.await) }
     });
-    gate.layer(service).oneshot(request).await.unwrap()
+    let gated = Gated::new(Arc::clone(gate), None, service);
+    gated.oneshot(request).await.unwrap()
 }
 
 async fn at_once() -> Response<Body> {
@@ -170,7 +171,7 @@ async fn an_answer_keeps_its_place_until_its_bytes_have_left() {
 
 #[tokio::test]
 async fn one_node_leaves_places_to_others_in_whosever_name_it_forwards() {
-    let GateLayer(gate) = gate(8);
+    let gate = gate(8);
     let row = authorisation::find(GRPC, READ).unwrap();
     let caller = |number| numbered(Role::Centre, number);
     let entering = (0..8).map(|one| gate.enter_forwarded(NodeId(6), row, &caller(one), None));
@@ -219,13 +220,15 @@ async fn writes_being_served_count_for_the_room_until_they_end() {
     assert_eq!(code(&unread), Some(Code::OutcomeUnknown));
     assert_eq!(code(&second), None);
 
-    let handled = gate
-        .clone()
-        .layer(tower::service_fn(|request: Request<Body>| async move {
+    let handled = Gated::new(
+        Arc::clone(&gate),
+        None,
+        tower::service_fn(|request: Request<Body>| async move {
             // As every service begins.
             let _context = context_of(request.extensions()).unwrap();
             Ok::<_, Infallible>(never().await)
-        }));
+        }),
+    );
     let (late, refused) = tokio::join!(handled.oneshot(write()), call(&gate, at_once, write()));
     assert_eq!(code(&late.unwrap()), Some(Code::OutcomeUnknown));
     assert_eq!(code(&refused), Some(Code::Overloaded));
@@ -235,7 +238,7 @@ async fn writes_being_served_count_for_the_room_until_they_end() {
 #[test]
 fn a_flood_of_writes_leaves_the_end_of_the_queue_to_other_callers() {
     let full = |before| (before >= 90).then_some(Duration::from_millis(70));
-    let GateLayer(gate) = gate_with(1024, Box::new(full));
+    let gate = gate_with(1024, Box::new(full));
     let row = authorisation::find(GRPC, SUBMIT).unwrap();
     let write = |number| gate.enter(row, &numbered(Role::Centre, number), None).ok();
     let mut flood: Vec<_> = std::iter::from_fn(|| write(0)).collect();
@@ -247,7 +250,7 @@ fn a_flood_of_writes_leaves_the_end_of_the_queue_to_other_callers() {
 
 #[test]
 fn a_full_node_admits_health_checks_and_operators_up_to_a_reserve() {
-    let GateLayer(gate) = gate(16);
+    let gate = gate(16);
     let admitted = |path, role, from: usize| -> Vec<_> {
         let row = authorisation::find(GRPC, path).unwrap();
         (from..)
