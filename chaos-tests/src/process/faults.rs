@@ -12,16 +12,15 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 use strum::VariantArray as _;
 
-use super::corruption;
 use super::damage::Files;
 use super::findings::Findings;
 use super::jobs::Jobs;
-use super::leaders;
 use super::members::Demotion;
 use super::network::{Trouble, Weather, all_but};
 use super::plan::{self, Counts, Kind, Needs, Round};
 use super::provinces::Province;
 use super::start::Arena;
+use super::{corruption, leaders};
 use crate::harness;
 use crate::lossy_fs::disk::PowerCut;
 use banyan_drill::load::history::History;

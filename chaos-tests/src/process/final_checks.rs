@@ -13,14 +13,13 @@ use banyan_drill::{
 use banyan_wire::v1::StatusResponse;
 
 use super::arguments::Arguments;
-use super::backups;
 use super::faults::{LEVEL_WITHIN, Storm};
 use super::jobs::Jobs;
-use super::oracles;
 use super::outcome::{self, Background, Report};
 use super::plan::Kind;
 use super::run::Running;
 use super::wall::Wall;
+use super::{backups, oracles};
 use crate::harness::{self, Said};
 
 /// Minutes after which some node must have purged its log.

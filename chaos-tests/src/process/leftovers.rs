@@ -11,8 +11,7 @@ use nix::mount::{MntFlags, umount2};
 
 use super::name::RunName;
 use super::{namespaces, tools};
-use crate::harness;
-use crate::lossy_fs;
+use crate::{harness, lossy_fs};
 
 /// Removes processes, mounts, namespaces and folders of runs whose process is gone, and mounts of tests that are gone. `folder` holds the folders of
 /// runs.

@@ -16,10 +16,9 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use tokio::task::JoinSet;
 
-use super::damage;
 use super::faults::{AT_THE_LEADER, LEVEL_WITHIN, Storm};
-use super::leaders;
 use super::network::all_but;
+use super::{damage, leaders};
 use crate::harness;
 
 /// Between two tries of a change that is not possible now.

@@ -1,7 +1,6 @@
 //! The network between the nodes, and what can be wrong with it: the same words for namespaces and for proxies.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 
 use anyhow::Result;

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
-use banyan_drill::cluster::Stopped;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{Stopped, wait_for};
 
 use super::faults::Storm;
 use crate::harness;

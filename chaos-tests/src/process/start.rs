@@ -8,8 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use banyan_drill::cluster::wait_for;
-use banyan_drill::cluster::{self, LocalCluster, Particular, PortPolicy, free_port};
+use banyan_drill::cluster::{self, LocalCluster, Particular, PortPolicy, free_port, wait_for};
 use banyan_topology::{NodeId, Ports, Topology};
 use clap::ValueEnum;
 use rand::Rng as _;

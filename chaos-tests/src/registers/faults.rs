@@ -3,9 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::access;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{LocalCluster, access, wait_for};
 use rand::Rng;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;

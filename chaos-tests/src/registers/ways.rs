@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use banyan_client::{Client, Options};
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::access;
+use banyan_drill::cluster::{LocalCluster, access};
 use banyan_topology::Node;
 
 /// A patient write goes to another node after this time, with its key. What it left at a paused one is read there later.

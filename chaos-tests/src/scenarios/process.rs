@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_drill::load::history::History;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

@@ -10,15 +10,14 @@ use anyhow::ensure;
 use clap::Args;
 use serde::Serialize;
 
-use crate::folder;
 use crate::load::{self, Window};
 use crate::machine::Machine;
 use crate::peers::say;
 use crate::persons::Persons;
-use crate::process;
 use crate::results::write_json;
 use crate::systems::Source;
 use crate::systems::banyan::{BATCH, Banyan, Batches, Timing, VOTERS, learner_site, with_config};
+use crate::{folder, process};
 
 /// Clients, each with one batch in flight.
 const WRITERS: usize = 4;

@@ -3,10 +3,9 @@
 use banyan_fingerprint::{Grey, slap_fingers};
 
 use crate::edges::EdgeTable;
-use crate::hand;
 use crate::probe::single_score;
 use crate::slap::Slap;
-use crate::{Fingers, Template};
+use crate::{Fingers, Template, hand};
 
 /// Above the 1:1 threshold, because ten fingers make 45 pairs and one person's fingers are alike.
 const REPEAT_THRESHOLD: f32 = 11.0;

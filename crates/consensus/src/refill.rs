@@ -23,8 +23,6 @@ use tokio::task::spawn_blocking;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
-use crate::Member;
-use crate::TokioRuntime;
 use crate::log::{LogDisk, waiter};
 use crate::network::connections::{Connections, Purpose};
 use crate::network::final_refusal::FinalRefusal;
@@ -33,6 +31,7 @@ use crate::network::{FRAME_BYTES_MAX, PeerTls, fence::Fence};
 use crate::recovery::vote_of;
 use crate::settings::SNAPSHOT_IDLE_MAX;
 use crate::types::{Vote, log_id};
+use crate::{Member, TokioRuntime};
 
 /// The donor first takes a checkpoint, which hashes its new tables.
 const OFFER_TIMEOUT: Duration = Duration::from_secs(600);

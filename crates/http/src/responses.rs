@@ -2,19 +2,18 @@
 
 use banyan_wire::cards::given;
 use banyan_wire::errors::Code;
-use banyan_wire::json::access;
 use banyan_wire::json::attachments::{Attachment, Attachments};
 use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
-use banyan_wire::json::directory;
-use banyan_wire::json::feed;
-use banyan_wire::json::identification;
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
 use banyan_wire::json::outbox::{OutboxItem, OutboxPage, Queued};
 use banyan_wire::json::residence::{Residence, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
-use banyan_wire::json::{Accepted, AsOf, Person, cards, differences, token, word};
+use banyan_wire::json::{
+    Accepted, AsOf, Person, access, cards, differences, directory, feed, identification, token,
+    word,
+};
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer, outcome};
 use schemars::JsonSchema;

@@ -7,8 +7,7 @@ use banyan_client::{CallError, Client};
 use banyan_wire::v1;
 use futures::future::join_all;
 
-use crate::cluster::access;
-use crate::cluster::wait_for;
+use crate::cluster::{access, wait_for};
 
 /// Marks that are tried: a node that was starting at the first may take part in the second.
 const MARKS_MAX: usize = 3;

@@ -12,8 +12,7 @@ use banyan_topology::Topology;
 use banyan_wire::cursor::ScanId;
 use banyan_wire::errors::Code;
 use banyan_wire::token::Token;
-use banyan_wire::v1::AsOf;
-use banyan_wire::v1::ErrorDetail;
+use banyan_wire::v1::{AsOf, ErrorDetail};
 use bytes::Bytes;
 use rand::RngCore;
 

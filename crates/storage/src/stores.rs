@@ -10,22 +10,19 @@ use banyan_seeded_bugs::{SeededBug, planted};
 use bytes::Bytes;
 
 use crate::access::AccessStore;
-use crate::damage;
 use crate::disk_faults::DiskFaultInjector;
 use crate::drafts::{self, DraftStore};
 use crate::encryption::{self, Encryption, KeyError, Unlocked};
 use crate::fault::{DatabaseError, Fault, FaultCell};
 use crate::identity::{self, FirstStart, Found, Identity, IdentityError};
 use crate::journal::Journal;
-use crate::loading;
 use crate::lock::{Closed, Hold};
 use crate::log::{LogDone, LogStore};
 use crate::metrics::Metrics;
 use crate::options::StoreOptions;
 use crate::outbox::OutboxStore;
-use crate::rolled_back;
 use crate::state::StateStore;
-use crate::taken_out;
+use crate::{damage, loading, rolled_back, taken_out};
 
 /// Besides its identity, a formed directory does not open without these.
 const REQUIRED_FILES: [&str; 4] = [

@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use crate::check;
 use crate::commands::SiteCommands;
 use crate::error::TopologyError;
-use crate::raw;
-use crate::render;
 use crate::survival::{self, Survival, SurvivalGoal, VoterState};
+use crate::{check, raw, render};
 
 /// The number of a node in its cluster: from 1, never given to another node, also after the node is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -25,11 +25,8 @@ use banyan_domain::{
 use bytes::Bytes;
 use prost::Message;
 
-use crate::directory;
-use crate::drafts;
 use crate::gather::Gather;
 use crate::internal_v1::{self, CommandEnvelope};
-use crate::moves;
 use crate::person::{
     date_to_wire, death_to_wire, document_to_wire, name_to_wire, nationalities_to_wire,
     person_data_to_wire, pin_to_wire, place_to_wire, read_date, read_death, read_document,
@@ -37,6 +34,7 @@ use crate::person::{
     related_to_wire, role_to_wire,
 };
 use crate::v1::{self, command::Kind};
+use crate::{directory, drafts, moves};
 
 pub(crate) use residence::{read_to_head, words};
 pub(crate) use units::read_reform;

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
 use banyan_client::Client;
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::access;
+use banyan_drill::cluster::{LocalCluster, access};
 use serde::Serialize;
 
 use crate::process::resident;

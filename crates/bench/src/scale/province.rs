@@ -7,8 +7,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{LocalCluster, wait_for};
 
 use super::LEVEL_WITHIN;
 use crate::figures::Figures;

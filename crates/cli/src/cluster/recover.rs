@@ -4,8 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banyan_operator::cluster::LocalCluster;
-use banyan_operator::cluster::access;
+use banyan_operator::cluster::{LocalCluster, access};
 use banyan_operator::evidence;
 use banyan_wire::backup::RestoredState;
 use banyan_wire::succession::describe;

@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use banyan_drill::cluster::wait_for;
-use banyan_drill::cluster::{LocalCluster, Options, PortPolicy};
+use banyan_drill::cluster::{LocalCluster, Options, PortPolicy, wait_for};
 use serde_json::Value;
 
 use crate::schema::Schema;

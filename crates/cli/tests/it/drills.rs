@@ -5,8 +5,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{LocalCluster, wait_for};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 

@@ -3,8 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use banyan_drill::cluster::LocalCluster;
-use banyan_drill::cluster::wait_for;
+use banyan_drill::cluster::{LocalCluster, wait_for};
 
 use crate::desk;
 

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_drill::cluster::wait_for;
-use banyan_drill::cluster::{LocalCluster, Options, PortPolicy};
+use banyan_drill::cluster::{LocalCluster, Options, PortPolicy, wait_for};
 
 use crate::desk::Desk;
 

@@ -7,8 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::{fmt, io, marker::PhantomData};
 
 use banyan_domain::Position;
-use banyan_storage::FaultCell;
-use banyan_storage::{EntryKind, EntryResult, InstallError, StateEntry, StateStore};
+use banyan_storage::{EntryKind, EntryResult, FaultCell, InstallError, StateEntry, StateStore};
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
     EntryPayload, OptionalSend,

@@ -7,9 +7,7 @@ use banyan_client::Client;
 
 use crate::checks::checker::{self, Headcount, Promises, Verdict, Violation};
 use crate::checks::digest::{self, Comparison};
-use crate::cluster::access;
-use crate::cluster::wait_for;
-use crate::cluster::{ClusterError, LocalCluster};
+use crate::cluster::{ClusterError, LocalCluster, access, wait_for};
 use crate::error::DrillError;
 use crate::load::history::History;
 use crate::load::workload::{self, Writers};

@@ -6,8 +6,7 @@ use banyan_client::Client;
 use banyan_wire::v1;
 
 use super::{CLIENTS_AT_CENTRE, DISCARD, DemoError, Options, Places, STEP_WITHIN, days_ago};
-use crate::cluster::LocalCluster;
-use crate::cluster::access;
+use crate::cluster::{LocalCluster, access};
 use crate::load::commands;
 use crate::load::history::{History, Pin, Write, WriteOutcome};
 use crate::load::workload::{self, Mix, Workload};

@@ -14,8 +14,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior};
 
-use crate::cluster::access;
-use crate::cluster::{ClusterError, LocalCluster};
+use crate::cluster::{ClusterError, LocalCluster, access};
 use crate::load::history::{History, Pin};
 use crate::load::workload::ClientPanicked;
 use crate::reports::timeline::Span;

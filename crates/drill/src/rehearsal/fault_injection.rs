@@ -5,9 +5,7 @@ use std::time::{Duration, Instant};
 use banyan_topology::Node;
 
 use super::{Options, status};
-use crate::cluster::access;
-use crate::cluster::wait_for;
-use crate::cluster::{ClusterError, LocalCluster};
+use crate::cluster::{ClusterError, LocalCluster, access, wait_for};
 use crate::error::DrillError;
 use crate::load::history::History;
 use crate::observer::Observer;

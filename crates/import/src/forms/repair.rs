@@ -4,8 +4,7 @@ use banyan_domain::values::FaultReason;
 use banyan_wire::{text, v1};
 
 use super::{COLUMNS, Column, Form, RowFault, command};
-use crate::reasons;
-use crate::values;
+use crate::{reasons, values};
 
 pub(super) const AMBIGUOUS: FaultReason = reasons::DATE_ORDER;
 

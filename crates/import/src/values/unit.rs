@@ -8,8 +8,7 @@ use banyan_domain::{AreaCode, Units};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::{is_digits, letters, same_words};
-use crate::reasons;
-use crate::{reforms, table};
+use crate::{reasons, reforms, table};
 
 /// The kinds of unit and their abbreviations.
 const KINDS: [(&str, &str); 8] = [

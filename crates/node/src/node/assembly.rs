@@ -4,8 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use banyan_consensus::network::{Links, Reloadable};
-use banyan_consensus::{Consensus, Preference, StartOptions};
-use banyan_consensus::{loading, production};
+use banyan_consensus::{Consensus, Preference, StartOptions, loading, production};
 use banyan_domain::{NodeId, Timestamp};
 use banyan_service::cluster::metrics::Metrics;
 use banyan_service::cluster::plan::member;

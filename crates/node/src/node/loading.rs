@@ -18,9 +18,8 @@ use banyan_service::person::{Planner, Step};
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_service::pipeline::commands::batch::{Batch, prepare_import};
 use banyan_service::pipeline::errors;
-use banyan_storage::ReadView;
 use banyan_storage::{
-    EntryKind, EntryResult, Fault, FirstStart, Pending, StateEntry, StoreOptions, Stores,
+    EntryKind, EntryResult, Fault, FirstStart, Pending, ReadView, StateEntry, StoreOptions, Stores,
     UpgradeStep,
 };
 use banyan_topology::Node;

@@ -26,6 +26,5 @@ pub use examining::{ExamineError, verify};
 pub use listeners::Listeners;
 pub use loading::{Added, Loading, LoadingError};
 pub(crate) use opening::store_options;
-pub use recovering::RecoveryOptions;
-pub use recovering::{Survivor, SurvivorError};
+pub use recovering::{RecoveryOptions, Survivor, SurvivorError};
 pub use repository::run_backup_action;

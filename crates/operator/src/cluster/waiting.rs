@@ -7,8 +7,7 @@ use banyan_client::Client;
 use banyan_wire::v1;
 
 use super::{ClusterError, LocalCluster, files};
-use crate::cluster::access;
-use crate::cluster::wait_for;
+use crate::cluster::{access, wait_for};
 
 /// What the named nodes say of themselves, by name.
 type Statuses = BTreeMap<String, v1::StatusResponse>;

@@ -16,8 +16,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 
 use super::specimens;
 use super::viewer::Viewer;
-use crate::pipeline::access_log::Purpose;
-use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::redaction::ResponseBudget;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::units::places::Places;

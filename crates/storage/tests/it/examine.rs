@@ -5,8 +5,7 @@ use banyan_domain::{
     HouseholdVersion, LifeStatus, Link, PersonId, PersonVersion, Place, RelationToHead,
     RelationshipRole, Residence, VersionNumber, View,
 };
-use banyan_storage::schema;
-use banyan_storage::{IntegrityReport, Invariant, StateView, Violation};
+use banyan_storage::{IntegrityReport, Invariant, StateView, Violation, schema};
 use banyan_wire::record;
 
 use crate::histories::{history, somebody};

@@ -7,18 +7,15 @@ use banyan_domain::values::Fault;
 use banyan_domain::{Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
 
-use super::attachments;
-use super::drafts;
-use super::{DecodeError, decode, read_provenance, stored_provenance};
+use super::{DecodeError, attachments, decode, drafts, read_provenance, stored_provenance};
 use crate::command::{actor_to_wire, read_actor};
 use crate::directory::{
     correction_to_wire, read_entry, read_officer, read_search, read_terms, version_to_wire,
 };
 use crate::gather::Gather;
 use crate::internal_v1::{StoredApproval, StoredApprovals, StoredDirectoryVersion};
-use crate::moves;
 use crate::person::{place_to_wire, read_place};
-use crate::v1;
+use crate::{moves, v1};
 
 /// Encodes a value of the directory.
 #[must_use]

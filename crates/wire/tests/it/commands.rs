@@ -1,8 +1,7 @@
 //! Commands and envelopes come back as they were; a fingerprint tells commands apart.
 
-use banyan_domain::COMMAND_VERSION;
 use banyan_domain::outbox::{Hold, Queued};
-use banyan_domain::{PersonId, Timestamp};
+use banyan_domain::{COMMAND_VERSION, PersonId, Timestamp};
 use banyan_wire::command::{
     command_from_wire, command_to_wire, envelope_from_wire, envelope_to_wire, fingerprint,
     key_from_wire,

@@ -16,9 +16,8 @@ pub(crate) use register::Cards;
 use crate::cards::{
     Approval, Calendar, Card, CardCommand, CardGround, CardId, CardKey, CardRule, CardSettings,
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
-    is_small_child,
+    has_revoked_signer, is_small_child, revoked_signers,
 };
-use crate::cards::{has_revoked_signer, revoked_signers};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};

@@ -37,9 +37,8 @@ use crate::engine::gates::Feature;
 use crate::engine::state::transition::{Mutation, Transition};
 use crate::engine::state::view::{Opening, View, ViewFault};
 use crate::mistakes::rules::{annulment, duplicate, reversal, void};
-use crate::outbox::Hold;
-use crate::outbox::rules as queued;
 use crate::outbox::rules::Tracked;
+use crate::outbox::{Hold, rules as queued};
 use crate::person::person_ref::PersonRef;
 use crate::person::rules::{
     correction, deferred_pin, earlier_record, reestablishment, registration,
@@ -47,8 +46,7 @@ use crate::person::rules::{
 use crate::registers::rules::{attachments, correction_request, officer, parent_bar};
 use crate::residence::rules::{moves, notice, permanent, stay};
 use crate::sharing::rules::{directory, drafts, two_officers};
-use crate::units::Units;
-use crate::units::rules as reform;
+use crate::units::{Units, rules as reform};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, Position, Timestamp, VersionNumber};
 use retries::Known;

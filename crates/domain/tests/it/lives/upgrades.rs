@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use banyan_domain::legacy::Repair;
-use banyan_domain::legacy::has_drifted;
+use banyan_domain::legacy::{Repair, has_drifted};
 use banyan_domain::{
     Cmnd, Command, CountryCode, FeatureLevel, PersonData, PersonVersion, View as _,
 };

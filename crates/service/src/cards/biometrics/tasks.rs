@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use banyan_domain::Position;
 use banyan_domain::cards::{BiometricFinding, Card, CardView as _};
-use banyan_wire::cards::finding_to_wire;
-use banyan_wire::cards::read_finding;
+use banyan_wire::cards::{finding_to_wire, read_finding};
 use banyan_wire::internal_v1::card_task::Kind;
 use banyan_wire::internal_v1::{CardTaskResult, MatcherTask};
 use banyan_wire::v1;

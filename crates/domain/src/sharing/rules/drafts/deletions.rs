@@ -7,8 +7,7 @@ use crate::engine::gates::Feature;
 use crate::engine::state::tables::Tables;
 use crate::registers::rules::{Carried, Read, holder};
 use crate::sharing::directory::EntryId;
-use crate::sharing::drafts::open_deletions;
-use crate::sharing::drafts::{Draft, DraftKind, DraftView as _, default_alias};
+use crate::sharing::drafts::{Draft, DraftKind, DraftView as _, default_alias, open_deletions};
 use crate::{Command, PersonId, PersonVersion, Principal, Timestamp, VersionNumber, ViewFault};
 
 /// A deletion in a discarded history.
