@@ -11,9 +11,9 @@ use std::thread;
 use std::time::Duration;
 
 /// Where the package's service reads its configuration.
-pub const CONFIG_DIR: &str = "/etc/banyan";
+pub(crate) const CONFIG_DIR: &str = "/etc/banyan";
 /// The file that marks a directory of `banyan deploy`.
-pub const DEPLOY_RECORD: &str = "deploy.json";
+pub(crate) const DEPLOY_RECORD: &str = "deploy.json";
 
 const SCRIPT: &str = include_str!("host.sh");
 const AS_ROOT: &str = "sh -c '[ $(id -u) = 0 ] && exec bash -s; exec sudo -n bash -s'";

@@ -13,4 +13,4 @@ mod host;
 pub mod jobs;
 pub mod members;
 
-pub use host::{CONFIG_DIR, DEPLOY_RECORD, HostError, ask_host, on_host};
+pub use host::{HostError, ask_host, on_host};

@@ -8,5 +8,5 @@ mod readers;
 pub(crate) mod rules;
 
 pub use counts::{Cell, Counts, FIRST_YEAR, Fact, Movement, Period, RowKey, Scope};
-pub use readers::report::{AGE_GROUP_YEARS, AGE_GROUPS, CARD_AGE, Figures, Report};
+pub use readers::report::{AGE_GROUP_YEARS, AGE_GROUPS, Figures, Report};
 pub use rules::census::Census;

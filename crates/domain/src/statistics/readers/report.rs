@@ -12,7 +12,7 @@ pub const AGE_GROUP_YEARS: u16 = 5;
 /// The number of age groups. The last is 85 and over.
 pub const AGE_GROUPS: usize = 18;
 /// The age from which a card is compulsory (Law 26/2023/QH15 Art. 19).
-pub const CARD_AGE: u16 = 14;
+const CARD_AGE: u16 = 14;
 
 /// The figures of one unit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
