@@ -18,7 +18,7 @@ use banyan_wire::v1::{
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::encoding::{bytes, uint64};
-use prost::{Message as _, Name as _, DecodeError};
+use prost::{DecodeError, Message as _, Name as _};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::messages::{Field, Kind, MESSAGES};

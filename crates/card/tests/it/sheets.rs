@@ -24,10 +24,7 @@ fn interop_the_largest_household_fits_and_the_last_page_scans() {
     };
     let f = Fixture::new();
     let pdf = sheet.to_pdf().unwrap();
-    assert_eq!(
-        banyan_card::sheet::embedded_code(&pdf).unwrap(),
-        sheet.code
-    );
+    assert_eq!(banyan_card::sheet::embedded_code(&pdf).unwrap(), sheet.code);
     f.write("c.pdf", pdf);
     let compact = |text: &str| text.split_whitespace().collect::<String>();
     let printed = compact(&f.run("pdftotext -raw c.pdf -").unwrap());
