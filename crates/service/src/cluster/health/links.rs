@@ -185,7 +185,7 @@ fn refuse_old_voter(service: &Service, voter: &Member) {
     let now = service.clock.monotonic();
     if now.saturating_duration_since(service.started) < REFUSES_OLD_VOTERS_FOR {
         let cause = format!(
-            "cannot serve beside {}: {}. Stop all nodes before you upgrade them; see docs/runbooks/upgrade.md",
+            "cannot serve beside {}: {}. The disk and its data are intact. Stop all nodes before you upgrade them; see docs/runbooks/upgrade.md",
             voter.name,
             LinkFault::TooOld
         );
