@@ -567,7 +567,8 @@ fn small_messages_that_would_decode_to_gigabytes_are_refused_in_little_memory() 
 
 #[test]
 fn json_that_would_expand_is_refused_and_dense_drafts_are_listed_in_little_memory() {
-    let process = Process::start("");
+    // The allocator otherwise keeps freed pages for a while, which adds up to 70 MiB at random.
+    let process = Process::start("export MALLOC_CONF=dirty_decay_ms:0;");
     let cluster = &process.cluster;
     cluster.run(async {
         let mut admin = cluster.admin(0).await;
