@@ -8,7 +8,7 @@ use crate::reads::{Read, step};
 use crate::retry::{Journey, Roaming};
 use crate::target::Target;
 
-/// A scan under way. Dropping it is all that it takes to end it: the node forgets it, after 60 s by
+/// A scan in progress. Drop it to end it: the node discards its cursor, after 60 s by
 /// default (`docs/internals/requests.md#scans`).
 #[derive(Debug)]
 pub struct Scan {

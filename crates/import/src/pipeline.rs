@@ -240,8 +240,8 @@ type Each<'a> = &'a mut (dyn FnMut(u64, &v1::Outcome) + Send);
 /// of the file, `observe` gets the progress and the rejected rows, and `each` gets every outcome.
 ///
 /// # Errors
-/// [`ImportError`] at the first thing that stops the import; batches under way are awaited first, and those before the
-/// failed one are told.
+/// [`ImportError`] for the first error. Batches in flight finish first, and those before the
+/// failed one are reported.
 pub async fn run(
     takers: &[Taker],
     rows: impl Iterator<Item = io::Result<Row>>,

@@ -49,7 +49,7 @@
 //! A record is *in an area* if its place of birth registration or its permanent, temporary or current residence lies
 //! there; a temporary residence counts as soon as it is recorded, since the office that awaits somebody prepares the papers, and through its last day. A person's *home* is the permanent residence, and where none is known the temporary residence and the place of
 //! birth registration. A number that was issued before and names another place than the registrar's area is for the centre to
-//! confirm and enter: whoever could write it down could use up the numbers of any province
+//! confirm and enter: any officer allowed to enter it could exhaust the numbers of any province
 //! (`docs/guides/registry.md#jurisdiction`).
 //!
 //! Nobody is drawn into an area by his number alone: whoever could do that would read and correct every record. The office of the home *lets go* of a person by taking

@@ -1,6 +1,6 @@
 //! Inside `domain`, dependencies point down: values, records, state, rules, readers.
 //!
-//! A module's path gives its layer. A re-export is no dependency, but whoever uses it depends on
+//! A module's path gives its layer. A re-export is not a dependency, but its user depends on
 //! the module that defines the item.
 
 use std::collections::BTreeMap;
