@@ -58,6 +58,7 @@ mod loading;
 mod lock;
 mod log;
 mod mark;
+mod memtable;
 mod metrics;
 mod options;
 pub mod outbox;

@@ -363,6 +363,7 @@ impl StoreOptions {
                 // Most look-ups by number, name, form and idempotency key are for absent keys while a population is loaded.
                 options.set_memtable_prefix_bloom_ratio(0.02);
                 options.set_memtable_whole_key_filtering(true);
+                crate::memtable::use_sorted_runs(&mut options);
                 options
             }
         };
