@@ -65,6 +65,8 @@ pub struct StoreOptions {
     pub log_queue_bytes: usize,
     /// Bytes of queued jobs after which one group write takes no further job. Default 8 MiB.
     pub log_group_bytes: usize,
+    /// How long after a group the commit position waits to share the next one. Default 5 ms.
+    pub log_linger: Duration,
     /// Jobs that may wait for the apply thread. Default 64.
     pub apply_queue: usize,
     /// Bytes that one write batch of the state takes before the group ends. Default 4 MiB.
@@ -121,6 +123,7 @@ impl Default for StoreOptions {
             log_queue: 4_096,
             log_queue_bytes: 32 * MIB,
             log_group_bytes: 8 * MIB,
+            log_linger: Duration::from_millis(5),
             apply_queue: 64,
             apply_group_bytes: 4 * MIB,
             apply_group_commands: 2_000,

@@ -3,8 +3,8 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::Receiver;
-use std::time::Instant;
+use std::sync::mpsc::{Receiver, TryRecvError};
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use rocksdb::{WriteBatch, WriteOptions};
@@ -118,9 +118,9 @@ impl Flusher {
     fn write(&mut self, jobs: &[Job]) -> Result<(), String> {
         let payload: usize = jobs.iter().map(|job| job.work.bytes()).sum();
         let mut batch = WriteBatch::with_capacity_bytes(payload + 64 * jobs.len() + 256);
-        let mut sync = false;
+        let sync = jobs.iter().any(|job| job.work.needs_sync());
         for job in jobs {
-            sync |= self.stage(&job.work, &mut batch);
+            self.stage(&job.work, &mut batch);
         }
         self.group += 1;
         put_marker(&mut batch, Marker::Group, &self.group.to_be_bytes());
@@ -142,8 +142,8 @@ impl Flusher {
         Ok(())
     }
 
-    /// Adds one job to the batch; true if it asks for a sync.
-    fn stage(&mut self, work: &Work, batch: &mut WriteBatch) -> bool {
+    /// Adds one job to the batch.
+    fn stage(&mut self, work: &Work, batch: &mut WriteBatch) {
         match work {
             Work::Append(records) => {
                 for record in records {
@@ -157,20 +157,11 @@ impl Flusher {
                 counters
                     .bytes
                     .fetch_add(work.bytes() as u64, Ordering::Relaxed);
-                true
             }
-            Work::Marker {
-                marker,
-                bytes,
-                sync,
-            } => {
-                put_marker(batch, *marker, bytes);
-                *sync
-            }
+            Work::Marker { marker, bytes, .. } => put_marker(batch, *marker, bytes),
             Work::Truncate { index, .. } => {
                 let from = index.map_or(0, |index| index + 1);
                 batch.delete_range(&entry_key(from)[..], &super::schema::ENTRIES_END[..]);
-                true
             }
             Work::Purge { index, marker } => {
                 if *index >= self.purged {
@@ -181,9 +172,8 @@ impl Flusher {
                 bytes.extend_from_slice(&index.to_be_bytes());
                 bytes.extend_from_slice(marker);
                 put_marker(batch, Marker::Purged, &bytes);
-                true
             }
-            Work::Barrier => true,
+            Work::Barrier => {}
         }
     }
 
@@ -211,18 +201,34 @@ impl Flusher {
 }
 
 /// Runs until every handle is gone.
-pub(super) fn run(mut flusher: Flusher, jobs: &Receiver<Job>) {
+///
+/// Once it has emptied the queue, the thread parks for `linger` before it waits on the queue again.
+/// Only work that needs a sync unparks it, so the commit position of one write shares the group of
+/// the next instead of costing a wake-up and a write of its own.
+pub(super) fn run(mut flusher: Flusher, jobs: &Receiver<Job>, linger: Duration) {
     let closing = Closing(Arc::clone(&flusher.core));
     let mut group = Vec::new();
     while let Ok(job) = jobs.recv() {
         let mut bytes = job.work.bytes();
+        let mut is_drained = false;
         group.push(job);
         while group.len() < GROUP_JOBS_MAX && bytes < flusher.group_bytes_max {
-            let Ok(job) = jobs.try_recv() else { break };
-            bytes += job.work.bytes();
-            group.push(job);
+            match jobs.try_recv() {
+                Ok(job) => {
+                    bytes += job.work.bytes();
+                    group.push(job);
+                }
+                Err(error) => {
+                    is_drained = error == TryRecvError::Empty;
+                    break;
+                }
+            }
         }
         flusher.flush(&mut group);
+        if is_drained {
+            // Returns at once if work that needs a sync was queued during the flush.
+            std::thread::park_timeout(linger);
+        }
     }
     if let Err(error) = flusher.mark.sync() {
         tracing::warn!(%error, "synced mark of the log could not be synced at close");
@@ -241,6 +247,11 @@ impl Drop for Closing {
 }
 
 impl Work {
+    /// Whether its group must be synced.
+    pub(super) fn needs_sync(&self) -> bool {
+        !matches!(self, Self::Marker { sync: false, .. })
+    }
+
     /// What it costs while it waits and in its batch, in bytes.
     pub(super) fn bytes(&self) -> usize {
         match self {

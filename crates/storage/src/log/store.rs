@@ -148,9 +148,10 @@ impl LogStore {
             purged,
             options.log_group_bytes,
         );
+        let linger = options.log_linger;
         let thread = std::thread::Builder::new()
             .name("log-flusher".to_owned())
-            .spawn(move || flusher::run(flusher, &receiver))
+            .spawn(move || flusher::run(flusher, &receiver, linger))
             .map_err(io_error)?;
         Ok(Self(Arc::new(Inner {
             core,
@@ -230,7 +231,8 @@ impl LogStore {
         self.0.core.memory().vote.clone()
     }
 
-    /// Saves the committed position: queued, and durable at the next sync that something else needs.
+    /// Saves the committed position. It is written with the next group, or alone after at most
+    /// [`StoreOptions::log_linger`], and is durable at the next sync that something else needs.
     ///
     /// # Errors
     /// The sticky fault.
@@ -406,12 +408,23 @@ impl LogStore {
         let job = prepare()?;
         core.counters.queued.fetch_add(1, Ordering::Relaxed);
         core.budget.take(job.work.bytes());
-        sender.send(job).map_err(|_| {
-            core.fault
-                .get()
-                .unwrap_or_else(|| Fault::stopped("log"))
-                .into()
-        })
+        let needs_sync = job.work.needs_sync();
+        sender
+            .send(job)
+            .map_err(|_| core.fault.get().unwrap_or_else(|| Fault::stopped("log")))?;
+        if needs_sync {
+            self.0.unpark_flusher();
+        }
+        Ok(())
+    }
+}
+
+impl Inner {
+    /// Ends the pause that follows a group.
+    fn unpark_flusher(&self) {
+        if let Some(flusher) = &self.thread {
+            flusher.thread().unpark();
+        }
     }
 }
 
@@ -421,6 +434,7 @@ impl Drop for Inner {
             .get_mut()
             .unwrap_or_else(PoisonError::into_inner)
             .take();
+        self.unpark_flusher();
         if let Some(thread) = self.thread.take()
             && thread.thread().id() != std::thread::current().id()
         {

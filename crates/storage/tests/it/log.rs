@@ -99,6 +99,39 @@ fn everything_is_there_after_a_restart() {
 }
 
 #[test]
+fn the_commit_position_shares_the_next_group_and_is_written_at_close() {
+    const WRITES: u64 = 20;
+    let directory = tempfile::tempdir().unwrap();
+    let options = StoreOptions {
+        log_linger: Duration::from_secs(3_600),
+        ..options()
+    };
+    let stores = open_with(directory.path(), &options).unwrap();
+    let before = stores.log.metrics().groups;
+    for index in 1..=WRITES {
+        append(&stores, index..=index, 1);
+        stores.log.save_committed(index.to_string().into()).unwrap();
+        // Gives a flusher that wakes for every position the chance to do so.
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    // A late unpark can cut a pause short.
+    let groups = stores.log.metrics().groups - before;
+    assert!(groups < WRITES * 3 / 2, "{groups} groups");
+    drop(stores);
+    let committed = open(directory.path()).log.read_committed();
+    assert_eq!(committed.unwrap(), WRITES.to_string());
+}
+
+#[test]
+fn the_commit_position_is_written_although_no_group_follows() {
+    let directory = tempfile::tempdir().unwrap();
+    let stores = open(directory.path());
+    append(&stores, 1..=1, 1);
+    stores.log.save_committed(Bytes::from_static(b"1")).unwrap();
+    wait_until(10, "it stays queued", || stores.log.metrics().queued == 0);
+}
+
+#[test]
 fn what_was_there_before_a_restart_is_measured() {
     let directory = tempfile::tempdir().unwrap();
     let entry = |index| LogRecord {
