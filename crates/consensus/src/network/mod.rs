@@ -4,6 +4,7 @@
 //!   heartbeat never queues behind bulk data.
 //! * `server`: what peers call, over the connections of `incoming`, each an [`Accepted`] one; `admission` decides who may say what.
 //! * `pacing`: learners take `turns` to receive appends.
+//! * `commits`: a voter's commit index travels with the next entries.
 //! * `compression`: entries are compressed once for all provinces.
 //! * `barriers`: read barriers, which every member may ask for.
 //! * `forwards`: clients' calls that a node sends on to the leader.
@@ -25,6 +26,7 @@ mod accepted;
 pub(crate) mod admission;
 pub(crate) mod barriers;
 pub(crate) mod client;
+mod commits;
 mod compression;
 pub(crate) mod connections;
 mod donations;

@@ -21,6 +21,7 @@ use openraft::{
 use openraft_rt::{AsyncRuntime, Instant as _};
 
 use crate::{
+    network::commits,
     network::turns::{Turn, Turns},
     reads::barrier::{BarrierError, Urgency},
     settings::Timing,
@@ -149,7 +150,8 @@ impl Pacer {
         }
     }
 
-    /// Paces one stream of requests to `node`.
+    /// Paces one stream of requests to `node`. A voter's entries are never delayed, but a commit
+    /// index waits briefly to travel with them.
     pub fn pace<R: AsyncRuntime>(
         &self,
         node: u64,
@@ -165,7 +167,7 @@ impl Pacer {
         let mut delivered = 0;
         // A flush leaves the reservation in place, so a stream never holds two.
         let mut reserved: Option<(Turn, _)> = None;
-        Box::pin(stream::poll_fn(move |context| {
+        let paced = stream::poll_fn(move |context| {
             let Some(Observed { now, .. }) = pacer.observe(node) else {
                 reserved = None;
                 return requests.poll_next_unpin(context);
@@ -202,7 +204,10 @@ impl Pacer {
                 }
             }
             Poll::Ready(request)
-        }))
+        });
+        // A province's turns merge its commits already, and a flush must not wait.
+        let pacer = self.clone();
+        commits::merge::<R>(Box::pin(paced), move || pacer.observe(node).is_none())
     }
 
     /// Returns `None` for a member that is not paced.
