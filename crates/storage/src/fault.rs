@@ -1,11 +1,8 @@
 //! The sticky error of a data directory: after the first one, nothing works any more.
 
-use std::future::{Future as _, poll_fn};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-use std::task::Poll;
 
 use banyan_domain::ViewFault;
 use tokio::sync::watch;
@@ -251,22 +248,6 @@ pub(crate) fn report_apply(cell: &FaultCell, fault: Fault) -> Fault {
         tracing::error!(cause = %fault.cause, "no entry can be applied until the state is replaced");
     }
     fault
-}
-
-/// Resolves when the watched value changes or a fault stands, whichever is first: whoever waits for progress looks at both then. The
-/// value's sender must outlive the call.
-pub(crate) async fn changed_or_fault<T>(watch: &mut watch::Receiver<T>, fault: &FaultCell) {
-    let (mut changed, mut occurred) = (pin!(watch.changed()), pin!(fault.occurred()));
-    poll_fn(|context| {
-        let woken =
-            changed.as_mut().poll(context).is_ready() || occurred.as_mut().poll(context).is_ready();
-        if woken {
-            Poll::Ready(())
-        } else {
-            Poll::Pending
-        }
-    })
-    .await;
 }
 
 #[cfg(test)]

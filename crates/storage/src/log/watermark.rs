@@ -3,9 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use tokio::sync::watch;
-
-use crate::fault::{Fault, FaultCell, changed_or_fault};
+use crate::fault::{Fault, FaultCell};
 
 /// The index through which this node's log is durable. Cheap to clone; every clone shows the same value.
 ///
@@ -18,7 +16,6 @@ pub struct Watermark(Arc<Inner>);
 struct Inner {
     state: Mutex<State>,
     raised: Condvar,
-    watch: watch::Sender<Option<u64>>,
     fault: FaultCell,
 }
 
@@ -36,7 +33,6 @@ impl Watermark {
                 closed: false,
             }),
             raised: Condvar::new(),
-            watch: watch::Sender::new(index),
             fault,
         }))
     }
@@ -47,28 +43,8 @@ impl Watermark {
         self.lock().index
     }
 
-    /// Resolves when the log is durable through `index`.
-    ///
-    /// # Errors
-    /// The fault, if the log has failed or is closed before.
-    pub async fn reached(&self, index: u64) -> Result<(), Fault> {
-        let mut watch = self.0.watch.subscribe();
-        loop {
-            {
-                let state = self.lock();
-                if state.index >= Some(index) {
-                    return Ok(());
-                }
-                self.0.fault.check()?;
-                if state.closed {
-                    return Err(Fault::stopped("log"));
-                }
-            }
-            changed_or_fault(&mut watch, &self.0.fault).await;
-        }
-    }
-
-    /// Like [`reached`](Self::reached), blocking the calling thread. Gives up once `stop` is set and [`wake`](Self::wake) called.
+    /// Blocks until the log is durable through `index`. Fails if the log has failed or is closed,
+    /// or once `stop` is set and [`wake`](Self::wake) is called.
     pub(crate) fn wait(&self, index: u64, stop: &AtomicBool) -> Result<(), Fault> {
         let mut state = self.lock();
         while state.index < Some(index) {
@@ -90,14 +66,13 @@ impl Watermark {
         let mut state = self.lock();
         state.index = index;
         self.0.raised.notify_all();
-        self.0.watch.send_replace(index);
     }
 
     /// Wakes whoever waits, so that a fault or a stop is seen.
     pub(crate) fn wake(&self) {
-        let state = self.lock();
+        // Under the lock, so that a waiter cannot miss this between its checks and its wait.
+        let _state = self.lock();
         self.0.raised.notify_all();
-        self.0.watch.send_replace(state.index);
     }
 
     /// No more will come: waiters get an error.

@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use banyan_io::durable;
 use bytes::Bytes;
 use rocksdb::{ColumnFamily, DB};
-use tokio::sync::watch;
 
 use super::checkpoint::{Checkpoint, CheckpointFile, CheckpointManifest, HashCache};
 use super::digest::DigestBoard;
@@ -46,7 +45,6 @@ pub(super) struct Core {
     pub(super) shared_view: SharedView,
     pub(super) current: RwLock<Arc<Generation>>,
     pub(super) published: Mutex<Published>,
-    pub(super) applied_watch: watch::Sender<u64>,
     pub(super) checkpoints: Mutex<Vec<Checkpoint>>,
     pub(super) hashes: Mutex<HashCache>,
     pub(super) inbox: Mutex<Inbox>,
@@ -89,15 +87,12 @@ impl Core {
 
     /// Tells readers what has been applied, in so many commands.
     pub(super) fn publish(&self, applied: Applied, membership: Option<Bytes>, commands: u64) {
-        {
-            let mut published = self.published();
-            published.applied = Some(applied);
-            published.commands += commands;
-            if membership.is_some() {
-                published.membership = membership;
-            }
+        let mut published = self.published();
+        published.applied = Some(applied);
+        published.commands += commands;
+        if membership.is_some() {
+            published.membership = membership;
         }
-        self.applied_watch.send_replace(applied.position.index);
     }
 
     /// Remembers that the state is durable through `applied`: a checkpoint of the generation in use was found to stand there, and
@@ -170,17 +165,14 @@ impl Core {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .push(old);
-        {
-            let mut published = self.published();
-            *published = Published {
-                applied: Some(applied),
-                membership,
-                durable: Some(applied),
-                commands: published.commands,
-                durable_commands: published.commands,
-            };
-        }
-        self.applied_watch.send_replace(applied.position.index);
+        let mut published = self.published();
+        *published = Published {
+            applied: Some(applied),
+            membership,
+            durable: Some(applied),
+            commands: published.commands,
+            durable_commands: published.commands,
+        };
     }
 
     /// Closes and removes replaced generations that nobody reads any more.

@@ -10,7 +10,6 @@ use std::thread::JoinHandle;
 
 use banyan_domain::{FeatureLevel, View as _};
 use bytes::Bytes;
-use tokio::sync::watch;
 
 use super::apply::{self, ApplyJob, EntryResult, StateEntry};
 use super::checkpoint::{self, Checkpoint, CheckpointManifest, HashCache};
@@ -24,7 +23,7 @@ use super::schema::Family;
 use super::verify::Apart;
 use super::view::{Applied, ReadView};
 use super::{bulk, generation, merge, upgrade};
-use crate::fault::{Fault, FaultCell, changed_or_fault};
+use crate::fault::{Fault, FaultCell};
 use crate::log::LogStore;
 use crate::metrics::StateMetrics;
 use crate::options::{Shared, StoreOptions};
@@ -116,7 +115,6 @@ impl StateStore {
             closing: AtomicBool::new(false),
             shared_view: Default::default(),
             current: RwLock::new(generation),
-            applied_watch: watch::Sender::new(applied.map_or(0, |applied| applied.position.index)),
             // What was read at open is in files: nothing is in a memtable yet.
             published: Mutex::new(Published {
                 applied,
@@ -201,22 +199,6 @@ impl StateStore {
     #[must_use]
     pub fn durable_applied(&self) -> Option<Applied> {
         self.0.core.published().durable
-    }
-
-    /// Resolves when the entry at `index` is applied, or with the fault that keeps it from being applied.
-    ///
-    /// # Errors
-    /// The sticky fault.
-    pub async fn reached(&self, index: u64) -> Result<(), Fault> {
-        let core = &self.0.core;
-        let mut watch = core.applied_watch.subscribe();
-        loop {
-            if *watch.borrow_and_update() >= index && core.applied().is_some() {
-                return Ok(());
-            }
-            core.fault.check()?;
-            changed_or_fault(&mut watch, &core.fault).await;
-        }
     }
 
     /// One snapshot of the state, for all reads of a request or of a scan. While it lives, compaction keeps what it holds of every key that

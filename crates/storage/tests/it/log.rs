@@ -280,33 +280,6 @@ fn purge_needs_a_durable_state() {
 }
 
 #[test]
-fn durable_index_can_be_waited_for() {
-    let directory = tempfile::tempdir().unwrap();
-    let stores = open(directory.path());
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .build()
-        .unwrap();
-    let watermark = stores.log.durable();
-    runtime.block_on(async {
-        let early = tokio::time::timeout(Duration::from_millis(50), watermark.reached(10)).await;
-        assert!(early.is_err(), "nothing is durable yet");
-        let (done, _finished) = done();
-        stores
-            .log
-            .append((1..=10).map(|index| record(index, 1)).collect(), done)
-            .unwrap();
-        watermark.reached(10).await.unwrap();
-    });
-    let reached = watermark.reached(11);
-    drop(stores);
-    assert!(
-        runtime.block_on(reached).is_err(),
-        "closing the store ends the waiting"
-    );
-}
-
-#[test]
 fn a_record_damaged_before_the_tail_refuses_to_open() {
     let directory = tempfile::tempdir().unwrap();
     {
@@ -375,20 +348,11 @@ fn a_torn_mark_falls_back_to_the_other_slot() {
 #[test]
 fn nothing_durable_is_not_durable_through_the_first_entry() {
     let directory = tempfile::tempdir().unwrap();
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .build()
-        .unwrap();
     let stores = open(directory.path());
     let watermark = stores.log.durable();
     assert_eq!(watermark.index(), None);
-    runtime.block_on(async {
-        let early = tokio::time::timeout(Duration::from_millis(50), watermark.reached(0)).await;
-        assert!(early.is_err(), "nothing is durable yet");
-    });
     append(&stores, 0..=0, 1);
     assert_eq!(watermark.index(), Some(0));
-    runtime.block_on(watermark.reached(0)).unwrap();
     let (done_truncating, truncated) = done();
     stores.log.truncate_after(None, done_truncating).unwrap();
     truncated.recv().unwrap().unwrap();

@@ -463,41 +463,6 @@ fn apply_waits_until_the_log_is_durable_through_the_entry() {
 }
 
 #[test]
-fn whoever_waits_for_an_entry_is_woken_by_a_fault() {
-    let directory = tempfile::tempdir().unwrap();
-    let stores = open(directory.path());
-    let blank = |index| StateEntry {
-        position: Position { term: 1, index },
-        kind: EntryKind::Blank,
-    };
-    run(&stores, &[blank(1)]);
-    append(&stores, &[blank(2), blank(3)]);
-    let waiting = std::thread::spawn({
-        let stores = stores.clone();
-        move || {
-            let runtime = tokio::runtime::Builder::new_current_thread()
-                .enable_time()
-                .build()
-                .unwrap();
-            let patience = Duration::from_secs(10);
-            let log = stores.log.durable();
-            runtime.block_on(async {
-                let applied = tokio::time::timeout(patience, stores.state.reached(9)).await;
-                let durable = tokio::time::timeout(patience, log.reached(9)).await;
-                (applied, durable)
-            })
-        }
-    });
-    std::thread::sleep(Duration::from_millis(200));
-    let fault = stores.state.apply(vec![blank(3)]).wait().unwrap_err();
-    let (applied, durable) = waiting.join().unwrap();
-    for woken in [applied, durable] {
-        let error = woken.expect("the waiter is woken").unwrap_err();
-        assert_eq!(error.cause, fault.cause);
-    }
-}
-
-#[test]
 fn an_entry_out_of_order_is_a_fault_that_stays() {
     let directory = tempfile::tempdir().unwrap();
     let stores = open(directory.path());
