@@ -35,9 +35,13 @@ pub(crate) struct Heard {
 }
 
 impl Heard {
+    fn round_trip(&self) -> Duration {
+        self.answered.saturating_sub(self.asked)
+    }
+
     /// How far that clock is ahead of `wall`, which was read at the boot time `now`, in milliseconds, and by how much that may be wrong.
     fn offset(&self, wall: Timestamp, now: Duration) -> (i64, i64) {
-        let doubt = self.answered.saturating_sub(self.asked) / 2;
+        let doubt = self.round_trip() / 2;
         let passed = now.saturating_sub(self.asked + doubt);
         let theirs = self.wall.get().saturating_add(millis(passed));
         (theirs.saturating_sub(wall.get()), millis(doubt))
@@ -133,6 +137,13 @@ impl VoterClocks {
         readings
             .get(&node)
             .is_some_and(|reading| fresh(reading, now))
+    }
+
+    /// The longest of the other voters' last round trips; zero if none was heard.
+    pub(crate) fn round_trip_max(&self) -> Duration {
+        let readings = self.readings();
+        let longest = readings.values().map(Heard::round_trip).max();
+        longest.unwrap_or_default()
     }
 
     /// By how much each voter that was heard lately is ahead of `wall`, read at the boot time `now`; negative: behind. Milliseconds.

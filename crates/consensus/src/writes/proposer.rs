@@ -37,6 +37,10 @@ pub(crate) const ENTRY_BYTES_JOINED: usize = 1 << 20;
 pub const ENTRY_BYTES_MAX: usize = 4 << 20;
 /// Entries under way at once.
 pub(crate) const ENTRIES_IN_FLIGHT_MAX: usize = 8;
+/// Entries of small callers under way at once while all voters are near.
+const ENTRIES_IN_FLIGHT_NEAR: usize = 2;
+/// A voter is near if it answers a ping within this time.
+const NEAR_ROUND_TRIP: Duration = Duration::from_millis(10);
 /// Callers that may wait.
 pub(crate) const QUEUE_CALLERS_MAX: usize = 4_096;
 /// A term in which nobody leads.
@@ -240,9 +244,10 @@ async fn run<R, SM>(
         let Some(first) = jobs.first().await else {
             return;
         };
-        let saturated = places.available_permits() == 0;
+        let needed = places_needed(&first.ask, stamps.clocks.round_trip_max());
+        let saturated = places.available_permits() < needed;
         // A place first, then the callers: those who come while all places are taken join this entry.
-        let Ok(place) = Arc::clone(&places).acquire_owned().await else {
+        let Ok(place) = Arc::clone(&places).acquire_many_owned(needed as u32).await else {
             return;
         };
         // The sender is gone only with the last handle, and then nobody holds.
@@ -271,6 +276,19 @@ async fn run<R, SM>(
             saturated,
         };
         propose(&raft, batch, verdict, entry, election_max).await;
+    }
+}
+
+/// How many of the [`ENTRIES_IN_FLIGHT_MAX`] places an entry takes that begins with `first`.
+///
+/// Many entries in flight hide the round trip to distant voters. With near ones they only split the
+/// same commands into more messages and syncs. A bulk caller's entries are large in any case.
+fn places_needed(first: &Ask, round_trip: Duration) -> usize {
+    let is_small = matches!(first, Ask::Batch(it) if Class::of(it.count) == Class::Single);
+    if is_small && round_trip < NEAR_ROUND_TRIP {
+        ENTRIES_IN_FLIGHT_MAX / ENTRIES_IN_FLIGHT_NEAR
+    } else {
+        1
     }
 }
 

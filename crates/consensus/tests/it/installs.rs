@@ -63,7 +63,8 @@ async fn what_was_never_committed_gives_way_to_a_snapshot_although_its_node_dies
     for number in 1..=6 {
         let proposing = left.clone();
         tokio::spawn(async move {
-            let envelopes = fixtures::envelopes(100 + number..101 + number);
+            // Only two entries of small callers would be in flight.
+            let envelopes = fixtures::envelopes(100 * number..100 * number + 20);
             let _ = proposing.propose(envelopes, Duration::from_secs(1)).await;
         });
         let appended =

@@ -104,6 +104,17 @@ fn a_caller_that_gave_up_is_not_proposed() {
 }
 
 #[test]
+fn only_small_entries_to_near_voters_are_limited_to_two() {
+    let in_flight = |ask: Ask, round_trip_ms| {
+        ENTRIES_IN_FLIGHT_MAX / places_needed(&ask, Duration::from_millis(round_trip_ms))
+    };
+    assert_eq!(in_flight(commands(1, 10), 1), 2);
+    assert_eq!(in_flight(commands(1, 10), 20), 8);
+    assert_eq!(in_flight(commands(1_000, 10), 1), 8);
+    assert_eq!(in_flight(Ask::DigestMark, 1), 8);
+}
+
+#[test]
 fn a_large_caller_goes_alone() {
     let (single, _bulk, mut jobs) = queues();
     let (first, ..) = job(commands(1, ENTRY_BYTES_JOINED + 1));
