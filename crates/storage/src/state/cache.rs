@@ -123,6 +123,7 @@ impl Cache {
         let revision = || (generation.number, generation.db.latest_sequence_number());
         let before = revision();
         let snapshot = Snapshot::of(Arc::clone(generation))?;
+        snapshot.set_reuse(true);
         if revision() != self.revision {
             self.clear();
             // A write that raced with the snapshot empties the cache once more.

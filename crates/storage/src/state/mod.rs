@@ -25,6 +25,7 @@ mod generation;
 mod guests;
 mod inbox;
 mod install;
+mod iterators;
 mod level_zero;
 mod listings;
 mod maintenance;

@@ -8,6 +8,7 @@ use banyan_domain::{PersonId, PersonVersion, ViewFault};
 use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::generation::{Generation, OwnedReader, Reader};
+use super::iterators::RecordIterators;
 use super::schema::Family;
 use crate::codec::{self, CodecError, Kind};
 use crate::fault::{DatabaseError, Fault};
@@ -73,7 +74,7 @@ pub trait Records {
 
 /// A snapshot of RocksDB.
 pub struct Snapshot {
-    reader: OwnedReader,
+    iterators: RecordIterators,
     one_pass: bool,
 }
 
@@ -86,7 +87,7 @@ impl std::fmt::Debug for Snapshot {
 impl Snapshot {
     pub(super) fn of(generation: Arc<Generation>) -> Result<Self, Fault> {
         Ok(Self {
-            reader: OwnedReader::of(generation)?,
+            iterators: RecordIterators::of(OwnedReader::of(generation)?),
             one_pass: false,
         })
     }
@@ -97,18 +98,20 @@ impl Snapshot {
     }
 
     pub(super) fn reader(&self) -> &Reader<'_> {
-        self.reader.borrow_dependent()
+        self.iterators.reader()
+    }
+
+    /// Sets whether reads of records reuse their iterators, which pin memtables. The caller must
+    /// turn that off or drop the snapshot within moments.
+    pub(super) fn set_reuse(&self, reuses: bool) {
+        self.iterators.set_reuse(reuses);
     }
 
     fn seek(&self, family: Family, from: &[u8], until: &[u8]) -> DBRawIterator<'_> {
         let reader = self.reader();
         let mut options = ReadOptions::default();
         options.set_iterate_upper_bound(until);
-        let record = from.get(..RECORD_PREFIX_BYTES);
-        options.set_prefix_same_as_start(
-            matches!(family, Family::Versions | Family::Households)
-                && record.is_some_and(|it| until.starts_with(it)),
-        );
+        options.set_prefix_same_as_start(is_one_record(family, from, until));
         if self.one_pass {
             options.fill_cache(false);
             options.set_readahead_size(1 << 20);
@@ -150,16 +153,15 @@ impl Records for Snapshot {
         family: Family,
         from: &[u8],
         until: &[u8],
-        mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
+        visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
-        let mut iterator = self.seek(family, from, until);
-        while let Some((key, value)) = iterator.item() {
-            if !visit(key, open(key, value)?)? {
-                return Ok(());
-            }
-            iterator.next();
+        if self.one_pass || !is_one_record(family, from, until) {
+            return visit_until(&mut self.seek(family, from, until), until, visit);
         }
-        iterator.status().map_err(|error| unread(&error))
+        self.iterators.lend(family, |iterator| {
+            iterator.seek(from);
+            visit_until(iterator, until, visit)
+        })
     }
 
     /// Keeps one iterator, whose later seeks mostly stay in the blocks that it holds.
@@ -180,6 +182,27 @@ impl Records for Snapshot {
         }
         iterator.status().map_err(|error| unread(&error))
     }
+}
+
+/// Whether a range lies within the versions of one person or household.
+fn is_one_record(family: Family, from: &[u8], until: &[u8]) -> bool {
+    let record = from.get(..RECORD_PREFIX_BYTES);
+    matches!(family, Family::Versions | Family::Households)
+        && record.is_some_and(|it| until.starts_with(it))
+}
+
+fn visit_until(
+    iterator: &mut DBRawIterator<'_>,
+    until: &[u8],
+    mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
+) -> Result<(), ViewFault> {
+    while let Some((key, value)) = iterator.item() {
+        if key >= until || !visit(key, open(key, value)?)? {
+            return Ok(());
+        }
+        iterator.next();
+    }
+    iterator.status().map_err(|error| unread(&error))
 }
 
 /// What RocksDB says of a read that has failed: a block that fails its checksum is damage.
@@ -205,4 +228,69 @@ pub fn open<'a>(key: &[u8], value: &'a [u8]) -> Result<&'a [u8], ViewFault> {
             CodecError::Short { .. } | CodecError::Checksum { .. } => ViewFault::Damaged(text),
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_domain::VersionNumber;
+    use rand::{Rng as _, SeedableRng as _};
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+    use crate::lock::Hold;
+    use crate::options::StoreOptions;
+    use crate::state::schema::version_key;
+    use crate::state::shared_view::SharedView;
+
+    const PERSONS: usize = 40;
+
+    fn versions(snapshot: &Snapshot, person: usize) -> usize {
+        let [from, until] =
+            [u32::MAX, 0].map(|it| version_key(PersonId(person as u64), VersionNumber(it)));
+        let mut count = 0;
+        let visit = |_: &[u8], _: &[u8]| {
+            count += 1;
+            Ok(true)
+        };
+        snapshot
+            .scan(Family::Versions, &from, &until, visit)
+            .unwrap();
+        count
+    }
+
+    #[test]
+    fn one_iterator_serves_a_shared_view_until_it_is_replaced() {
+        let root = tempfile::tempdir().unwrap();
+        let options = StoreOptions::default();
+        let shared = options.share(Hold::take(root.path()).unwrap(), Default::default());
+        let generation = Generation::open(root.path(), 1, &options, &shared.unwrap());
+        let generation = Arc::new(generation.unwrap());
+        let family = generation.family(Family::Versions).unwrap();
+        let (mut rng, mut counts) = (ChaCha8Rng::seed_from_u64(1), [0_usize; PERSONS]);
+        let (latest, mut views) = (SharedView::default(), Vec::new());
+        for _ in 0..5 {
+            generation.db.flush_cf(family).unwrap();
+            for _ in 0..15 {
+                let person = rng.random_range(0..PERSONS);
+                counts[person] += 1;
+                let key = version_key(
+                    PersonId(person as u64),
+                    VersionNumber(counts[person] as u32),
+                );
+                let value = codec::seal(Kind::StateValue, &key, b"version");
+                generation.db.put_cf(family, key, value).unwrap();
+            }
+            views.push((latest.of(Arc::clone(&generation)).unwrap(), counts));
+            for (at, (view, expected)) in views.iter().enumerate() {
+                for _ in 0..100 {
+                    let person = rng.random_range(0..PERSONS);
+                    assert_eq!(versions(&view.records, person), expected[person]);
+                }
+                let is_latest = at + 1 == views.len();
+                assert_eq!(view.records.iterators.idle_count(), usize::from(is_latest));
+            }
+        }
+        latest.release();
+        assert_eq!(views[4].0.records.iterators.idle_count(), 0);
+    }
 }

@@ -17,6 +17,13 @@ struct Latest {
     view: Arc<ReadView>,
 }
 
+impl Drop for Latest {
+    /// A scan may hold the view for much longer, and must not pin memtables.
+    fn drop(&mut self) {
+        self.view.records.set_reuse(false);
+    }
+}
+
 impl SharedView {
     /// A view with every write that the generation completed before this call.
     pub(super) fn of(&self, generation: Arc<Generation>) -> Result<Arc<ReadView>, Fault> {
@@ -25,6 +32,7 @@ impl SharedView {
             return Ok(Arc::clone(&latest.view));
         }
         let view = Arc::new(ReadView::of(generation)?);
+        view.records.set_reuse(true);
         let latest = Latest {
             revision,
             view: Arc::clone(&view),
