@@ -184,12 +184,12 @@ impl Font {
             .cap_height(730.0)
             .stem_v(90.0)
             .font_file2(program);
-        write_stream(pdf, program, &file);
+        write_stream(pdf, program, &file)?;
         let mut map = UnicodeCmap::new(Name(b"Card"), IDENTITY);
         for (code, character) in &self.characters {
             map.pair(*code, *character);
         }
-        write_stream(pdf, unicode, &map.finish());
+        write_stream(pdf, unicode, &map.finish())?;
         Ok(font)
     }
 

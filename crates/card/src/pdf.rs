@@ -3,6 +3,7 @@
 use pdf_writer::types::{ActionType, AnnotationType};
 use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str, TextStr};
 use qrcodegen::QrCode;
+use zlib_rs::{DeflateConfig, ReturnCode, compress_bound, compress_slice};
 
 use crate::font::{Font, Glyph, wrap};
 use crate::{ProduceError, image::Portrait, qr::QUIET_ZONE};
@@ -206,7 +207,7 @@ impl Canvas {
         let mut pages = Vec::new();
         for content in self.finished {
             let (id, stream) = (next.bump(), next.bump());
-            write_stream(&mut pdf, stream, &content.finish());
+            write_stream(&mut pdf, stream, &content.finish())?;
             let link = link.as_ref().map(|(_, url, [x, y, side, _])| {
                 let [x, y, side] = [*x, height - y, *side].map(|it| it * POINTS_PER_MM);
                 let link = next.bump();
@@ -240,11 +241,17 @@ impl Canvas {
 }
 
 /// Writes a compressed stream. Font programs require `Length1`; other streams ignore it.
-pub(crate) fn write_stream(pdf: &mut Pdf, id: Ref, bytes: &[u8]) {
-    let compressed = miniz_oxide::deflate::compress_to_vec_zlib(bytes, 1);
-    pdf.stream(id, &compressed)
+pub(crate) fn write_stream(pdf: &mut Pdf, id: Ref, bytes: &[u8]) -> Result<(), ProduceError> {
+    // Not zeros: jemalloc clears a large block by unmapping its pages, which then fault again.
+    let mut buffer = vec![u8::MAX; compress_bound(bytes.len())];
+    let (compressed, status) = compress_slice(&mut buffer, bytes, DeflateConfig::best_speed());
+    if status != ReturnCode::Ok {
+        return Err(ProduceError::Encode("card.pdf"));
+    }
+    pdf.stream(id, compressed)
         .filter(Filter::FlateDecode)
         .pair(Name(b"Length1"), bytes.len() as i32);
+    Ok(())
 }
 
 fn blank_page(height: f32) -> Content {
