@@ -119,10 +119,11 @@ impl Font {
     /// the glyph below them.
     pub(crate) fn show(&mut self, page: &mut Content, line: &[Glyph]) {
         let is_accent = |glyph: &Glyph| canonical_combining_class(glyph.character) == ABOVE;
-        let mut top = 0.0_f32;
+        let (has_accent, mut top) = (line.iter().any(is_accent), 0.0_f32);
         for run in line.chunk_by(|left, right| !is_accent(left) && !is_accent(right)) {
             let last = &run[run.len() - 1];
-            let (low, high) = self.face.extent(last.id).unwrap_or_default();
+            let extent = has_accent.then(|| self.face.extent(last.id)).flatten();
+            let (low, high) = extent.unwrap_or_default();
             let (low, high) = (self.ems(low), self.ems(high));
             let rise = if is_accent(last) {
                 (top + 0.04 - low).max(0.0)

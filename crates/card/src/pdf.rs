@@ -168,15 +168,7 @@ impl Canvas {
             .save_state()
             .transform([module, 0.0, 0.0, module, left, top])
             .set_fill_gray(0.0);
-        for y in 0..code.size() {
-            let dark: Vec<_> = (0..code.size())
-                .filter(|x| code.get_module(*x, y))
-                .collect();
-            for run in dark.chunk_by(|left, right| left + 1 == *right) {
-                let (x, y) = (run[0] + QUIET_ZONE, y + QUIET_ZONE);
-                self.page.rect(x as f32, y as f32, run.len() as f32, 1.0);
-            }
-        }
+        self.page.op(qr_path(code).trim_end());
         self.page.fill_nonzero().restore_state();
     }
 
@@ -254,6 +246,27 @@ pub(crate) fn write_stream(pdf: &mut Pdf, id: Ref, bytes: &[u8]) -> Result<(), P
     Ok(())
 }
 
+/// A rectangle for each run of dark modules. There are thousands, so each number is formatted once.
+fn qr_path(code: &QrCode) -> String {
+    let size = code.size();
+    let numbers = Vec::from_iter((0..=size + QUIET_ZONE).map(|it| format!("{it} ")));
+    let mut path = String::with_capacity(4 * (size * size) as usize);
+    for y in 0..size {
+        let mut start = 0;
+        // A module outside the code is light, which ends the last run.
+        for x in (0..=size).filter(|x| !code.get_module(*x, y)) {
+            if x > start {
+                for number in [start + QUIET_ZONE, y + QUIET_ZONE, x - start] {
+                    path.push_str(&numbers[number as usize]);
+                }
+                path.push_str("1 re\n");
+            }
+            start = x + 1;
+        }
+    }
+    path
+}
+
 fn blank_page(height: f32) -> Content {
     let mut page = Content::new();
     page.transform([
@@ -265,4 +278,26 @@ fn blank_page(height: f32) -> Content {
         height * POINTS_PER_MM,
     ]);
     page
+}
+
+#[cfg(test)]
+mod tests {
+    use qrcodegen::QrCodeEcc;
+
+    use super::*;
+
+    #[test]
+    fn the_path_of_a_code_covers_exactly_its_dark_modules() {
+        let code = QrCode::encode_text(&"banyan".repeat(20), QrCodeEcc::Medium).unwrap();
+        let mut drawn = Vec::new();
+        for line in qr_path(&code).lines() {
+            let words = line.strip_suffix(" 1 re").unwrap().split(' ');
+            let numbers = Vec::from_iter(words.map(|it| it.parse::<i32>().unwrap()));
+            let [left, top, width] = <[i32; 3]>::try_from(numbers).unwrap();
+            drawn.extend((left..left + width).map(|x| (x - QUIET_ZONE, top - QUIET_ZONE)));
+        }
+        let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
+        let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
+        assert_eq!(drawn, Vec::from_iter(dark));
+    }
 }
