@@ -431,7 +431,7 @@ impl Gatherer<'_> {
     }
 
     fn residence(&mut self) -> Result<(), Stop> {
-        let statement = Statement::of(self.view, self.person, self.issued, self.today)?;
+        let statement = Statement::of_reading(self.view, self.person, self.reading, self.issued)?;
         let Statement {
             content,
             persons,

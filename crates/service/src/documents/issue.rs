@@ -129,17 +129,23 @@ async fn sign(
     now: Timestamp,
 ) -> Result<v1::IssueDocumentResponse, ErrorDetail> {
     let today = CalendarDate::in_viet_nam(now);
-    // The portal of an upgraded cluster keeps its confirmations until the key is installed.
-    if kind.subject == Subject::Residence
-        && !service.test_copy
-        && !service.has_document_keys().await?
-        && let Some(statement) = reading.read(|view| Statement::of(view, person, today, today))?
-    {
-        return sign_with_peer_key(service, context, reading, &statement, now).await;
+    let mut installed = None;
+    if kind.subject == Subject::Residence && !service.test_copy {
+        installed = service.installed_signer().await?;
+        // The portal of an upgraded cluster keeps its confirmations until the key is installed.
+        if installed.is_none()
+            && let Some(statement) =
+                reading.read(|view| Statement::of(view, person, today, today))?
+        {
+            return sign_with_peer_key(service, context, reading, &statement, now).await;
+        }
     }
     let head = print::letterhead(service, context, reading, kind.prefix, today)?;
     let document = v1::IssuedDocument { facts, ..head };
-    let signer = service.document_signer().await?;
+    let signer = match installed {
+        Some(signer) => signer,
+        None => service.document_signer().await?,
+    };
     let (document, claims, code) =
         seal(service, &signer, kind, person.whose().text(), document, now)?;
     Ok(v1::IssueDocumentResponse {

@@ -50,14 +50,19 @@ impl Settings {
     /// # Errors
     /// It is missing or damaged, or verifiers would not trust it.
     pub fn signing_key(&self) -> Result<SigningKey, ErrorDetail> {
-        let key = self.read(KEY_FILE, SigningKey::parse)?;
-        if !self.key_set()?.trusts(&key) {
+        self.signer().map(|it| it.key)
+    }
+
+    fn signer(&self) -> Result<Signer, ErrorDetail> {
+        let (key, set) = (self.read(KEY_FILE, SigningKey::parse)?, self.key_set()?);
+        if !set.trusts(&key) {
             return Err(unusable(
                 KEY_FILE,
                 format!("revoked, or not in {KEY_SET_FILE}"),
             ));
         }
-        Ok(key)
+        let is_specimen = set.signs_specimens(&key);
+        Ok(Signer { key, is_specimen })
     }
 }
 
@@ -77,21 +82,17 @@ impl Service {
         self.read_key_files(Settings::key_set).await
     }
 
-    /// Whether the node has been given document keys. One upgraded from 0.2.0 starts without.
-    pub(super) async fn has_document_keys(&self) -> Result<bool, ErrorDetail> {
-        self.read_key_files(|it| Ok(it.has_keys())).await
+    /// `None` if the node has not been given document keys. One upgraded from 0.2.0 starts without.
+    pub(super) async fn installed_signer(&self) -> Result<Option<Signer>, ErrorDetail> {
+        self.read_key_files(|it| it.has_keys().then(|| it.signer()).transpose())
+            .await
     }
 
     pub(crate) async fn document_signer(&self) -> Result<Signer, ErrorDetail> {
         if self.test_copy {
             return Err(unusable(KEY_FILE, "a test restore does not sign documents"));
         }
-        self.read_key_files(|settings| {
-            let key = settings.signing_key()?;
-            let is_specimen = settings.key_set()?.signs_specimens(&key);
-            Ok(Signer { key, is_specimen })
-        })
-        .await
+        self.read_key_files(Settings::signer).await
     }
 
     /// Whether this cluster's documents are specimens. That includes codes of release 0.2.0, whose

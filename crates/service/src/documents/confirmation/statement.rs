@@ -1,6 +1,6 @@
 //! Builds what a confirmation states from the registry.
 
-use banyan_domain::person::read;
+use banyan_domain::person::{Reading, read};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
     BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
@@ -56,8 +56,17 @@ impl Statement {
         issued: CalendarDate,
         today: CalendarDate,
     ) -> Result<Option<Self>, ViewFault> {
+        Self::of_reading(view, person, &read(view, person, today)?, issued)
+    }
+
+    /// As [`Self::of`], with today's reading of the record.
+    pub(crate) fn of_reading(
+        view: &ReadView,
+        person: &PersonVersion,
+        facts: &Reading,
+        issued: CalendarDate,
+    ) -> Result<Option<Self>, ViewFault> {
         let (data, units) = (&person.data, view.units()?.on(issued));
-        let facts = read(view, person, today)?;
         let permanent = facts.registered_home();
         let temporary = facts.record.data.temporary_residence.as_ref();
         let temporary = temporary.map(|stay| stay.place());
