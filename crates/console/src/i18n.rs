@@ -2,7 +2,7 @@
 
 mod errors;
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::fmt::Display;
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ const COOKIE: &str = "banyan_lang=";
 /// Shown for an unknown key. The browser tests look for it.
 const MISSING: &str = "⟦?⟧";
 
-static MESSAGES: LazyLock<BTreeMap<&str, [&str; 2]>> =
+static MESSAGES: LazyLock<HashMap<&str, [&str; 2]>> =
     LazyLock::new(|| lines().filter_map(parse).collect());
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
