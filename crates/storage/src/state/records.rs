@@ -107,7 +107,7 @@ impl Snapshot {
         self.iterators.set_reuse(reuses);
     }
 
-    fn seek(&self, family: Family, from: &[u8], until: &[u8]) -> DBRawIterator<'_> {
+    pub(super) fn seek(&self, family: Family, from: &[u8], until: &[u8]) -> DBRawIterator<'_> {
         let reader = self.reader();
         let mut options = ReadOptions::default();
         options.set_iterate_upper_bound(until);
@@ -185,7 +185,7 @@ impl Records for Snapshot {
 }
 
 /// Whether a range lies within the versions of one person or household.
-fn is_one_record(family: Family, from: &[u8], until: &[u8]) -> bool {
+pub(super) fn is_one_record(family: Family, from: &[u8], until: &[u8]) -> bool {
     let record = from.get(..RECORD_PREFIX_BYTES);
     matches!(family, Family::Versions | Family::Households)
         && record.is_some_and(|it| until.starts_with(it))

@@ -7,12 +7,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use banyan_domain::ViewFault;
-use rocksdb::DBRawIterator;
+use rocksdb::{DBRawIterator, ReadOptions};
 
 use super::forecast::Forecast;
 use super::segment::{Change, Segment};
 use super::summary::{Probe, Summary};
-use crate::state::records::{Records, Snapshot, open, unread};
+use crate::state::records::{Records, Snapshot, is_one_record, open, unread};
 use crate::state::schema::{self, Family};
 
 /// A sealed value, or none if the key is absent.
@@ -25,7 +25,7 @@ pub(super) struct Layers<'a> {
     /// Newest first.
     segments: Vec<&'a Segment>,
     snapshot: &'a Snapshot,
-    /// Kept between scans, because making an iterator costs more than moving one.
+    /// Kept between scans of one record, because making an iterator costs more than moving one.
     iterators: [Cell<Option<DBRawIterator<'a>>>; Family::ALL.len()],
     /// Earlier searches, because some keys are read by every command.
     found: RefCell<BTreeMap<Vec<u8>, Found>>,
@@ -60,6 +60,16 @@ impl<'a> Layers<'a> {
         };
         self.found.borrow_mut().insert(key.to_vec(), found.clone());
         Ok(found)
+    }
+
+    /// An iterator that stops at the end of the record to which it is moved.
+    fn record_iterator(&self, family: Family) -> DBRawIterator<'a> {
+        self.iterators[family.place()].take().unwrap_or_else(|| {
+            let (reader, mut options) = (self.snapshot.reader(), ReadOptions::default());
+            options.set_prefix_same_as_start(true);
+            let family = reader.family(family);
+            reader.snapshot.raw_iterator_cf_opt(family, options)
+        })
     }
 
     /// The newest change of each key in a range, in order.
@@ -132,10 +142,16 @@ impl Records for Layers<'_> {
             return Ok(());
         }
         let mut changes = self.changes(family, from, until).peekable();
-        let (kept, reader) = (&self.iterators[family.place()], self.snapshot.reader());
-        let new = || reader.snapshot.raw_iterator_cf(reader.family(family));
-        let mut stored = kept.take().unwrap_or_else(new);
-        stored.seek(from);
+        // Both iterators are bounded. An unbounded one would step over every key of a run that was
+        // written after the snapshot, in search of one that it may show.
+        let is_kept = is_one_record(family, from, until);
+        let mut stored = if is_kept {
+            let mut stored = self.record_iterator(family);
+            stored.seek(from);
+            stored
+        } else {
+            self.snapshot.seek(family, from, until)
+        };
         loop {
             stored.status().map_err(|error| unread(&error))?;
             let row = stored.item().filter(|(key, _)| *key < until);
@@ -154,7 +170,51 @@ impl Records for Layers<'_> {
                 stored.next();
             }
         }
-        kept.set(Some(stored));
+        if is_kept {
+            self.iterators[family.place()].set(Some(stored));
+        }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rocksdb::perf::{PerfContext, PerfMetric, PerfStatsLevel, set_perf_stats};
+
+    use super::*;
+    use crate::lock::Hold;
+    use crate::options::StoreOptions;
+    use crate::state::cache::KeyHasher;
+    use crate::state::generation::Generation;
+
+    #[test]
+    fn a_scan_skips_no_later_writes_outside_its_range() {
+        let (root, options) = (tempfile::tempdir().unwrap(), StoreOptions::default());
+        let shared = options.share(Hold::take(root.path()).unwrap(), Default::default());
+        let generation = Generation::open(root.path(), 1, &options, &shared.unwrap());
+        let generation = Arc::new(generation.unwrap());
+        let summary = Summary::of(&generation, KeyHasher::default(), 0).unwrap();
+        let snapshot = Snapshot::of(Arc::clone(&generation)).unwrap();
+        let forecast = Forecast::default();
+        let layers = Layers::new(&summary, &forecast, iter::empty(), &snapshot);
+        set_perf_stats(PerfStatsLevel::EnableCount);
+        let mut counters = PerfContext::default();
+        for (family, tag) in [
+            (Family::Versions, schema::VERSION),
+            (Family::Indexes, schema::NAME),
+        ] {
+            let key = |record: u64, last: u8| [&[tag][..], &record.to_be_bytes(), &[last]].concat();
+            let handle = generation.family(family).unwrap();
+            for record in 0..100 {
+                generation.db.put_cf(handle, key(record, 1), b"").unwrap();
+            }
+            for record in [50, 3, 7] {
+                counters.reset();
+                let (from, until) = (key(record, 0), key(record, 9));
+                layers.scan(family, &from, &until, |_, _| Ok(true)).unwrap();
+                let skipped = counters.metric(PerfMetric::InternalRecentSkippedCount);
+                assert_eq!(skipped, 1, "{family:?}, record {record}");
+            }
+        }
     }
 }
