@@ -8,6 +8,7 @@ mod ffi;
 mod file;
 mod handle;
 mod header;
+pub mod ingest;
 mod rewrite;
 pub mod tables;
 

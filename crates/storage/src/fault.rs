@@ -65,7 +65,7 @@ impl Fault {
 pub struct DatabaseError(String);
 
 impl DatabaseError {
-    fn of(words: &str) -> Self {
+    pub(crate) fn of(words: &str) -> Self {
         let end = words.find("key").unwrap_or(words.len());
         Self(words[..end].trim_end().to_owned())
     }

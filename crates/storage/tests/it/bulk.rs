@@ -1,5 +1,7 @@
 //! The apply thread of an offline import against that of a running node.
 
+use std::fs;
+
 use banyan_domain::{FeatureLevel, Position};
 use banyan_storage::{EntryKind, StateEntry, StoreOptions, UpgradeStep};
 
@@ -62,6 +64,24 @@ fn compare_in_four_parts(part_entries: usize) {
             assert_eq!(stores.state.membership(), online.state.membership());
             close(stores);
         }
+    }
+}
+
+#[test]
+fn the_tables_of_an_interrupted_run_are_discarded() {
+    let directory = tempfile::tempdir().unwrap();
+    let scratch = directory.path().join("state/run");
+    let mut workload = Workload::import(1);
+    for index in 1..=2 {
+        let stores = open_with(directory.path(), &bulk()).unwrap();
+        let entries = vec![workload.entry(5).0];
+        stores.state.apply(entries).wait().unwrap();
+        let durable = stores.state.durable_applied().unwrap();
+        assert_eq!(durable.position.index, index);
+        close(stores);
+        // This also shows that a finished run leaves nothing.
+        fs::create_dir(&scratch).unwrap();
+        fs::write(scratch.join("indexes"), "unfinished").unwrap();
     }
 }
 

@@ -1,20 +1,24 @@
 //! Turns each run into one sorted table per family.
 //!
-//! A run is one write batch and one atomic flush, so a crash leaves all of it or nothing. Ingesting
-//! finished tables would skip the memtable, but the C API cannot do that atomically for several
-//! families. Keys arrive in order, so the memtable only appends them.
+//! The tables bypass the memtables. They are ingested together, so a crash leaves all of a run or
+//! nothing.
 
+use std::fmt::Display;
+use std::fs;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
+use banyan_encrypted_fs::ingest::{Table, ingest};
 use bytes::Bytes;
 use rocksdb::{
-    DBCompactionStyle, Options, UniversalCompactOptions, UniversalCompactionStopStyle, WriteBatch,
-    WriteOptions,
+    DBCompactionStyle, DBCompressionType, Options, SstFileWriter, UniversalCompactOptions,
+    UniversalCompactionStopStyle,
 };
 
-use super::segment::Segment;
-use crate::fault::Fault;
+use super::segment::{Segment, Slot};
+use crate::fault::{DatabaseError, Fault};
+use crate::files;
 use crate::pending::Answer;
 use crate::state::apply::EntryResult;
 use crate::state::core::Core;
@@ -25,6 +29,8 @@ use crate::state::view::Applied;
 /// Sorted runs of the indexes at which some are merged. A search visits each.
 const TIERS_MAX: i32 = 48;
 const LAST_LEVEL: i32 = 6;
+/// The directory for unfinished tables. Opening the store removes it, like a stale generation.
+const SCRATCH: &str = "run";
 
 /// Consecutive entries that are decided but not written.
 #[derive(Default)]
@@ -53,31 +59,60 @@ impl Run {
         }
     }
 
-    /// The last change of each key, in order.
-    fn batch(&self, generation: &Generation) -> Result<WriteBatch, Fault> {
-        let mut batch = WriteBatch::with_capacity_bytes(self.bytes());
-        for family in Family::ALL {
-            let count = self.segments.iter().map(|it| it.slots(family).len()).sum();
-            let mut slots = Vec::with_capacity(count);
-            for segment in self.segments.iter().rev() {
-                slots.extend(segment.slots(family).iter().map(|it| (&**segment, it)));
-            }
-            // A stable sort merges the segments, and leaves the newest change of a key first.
-            slots.sort_by(|(left, a), (right, b)| {
-                let heads = a.head.cmp(&b.head);
-                heads.then_with(|| left.key(a).cmp(right.key(b)))
-            });
-            let (handle, mut last) = (generation.family(family)?, None);
-            for (segment, slot) in slots {
-                let change = segment.change(family, slot);
-                match change.value {
-                    _ if last.replace(change.key) == Some(change.key) => {}
-                    Some(value) => batch.put_cf(handle, change.key, value),
-                    None => batch.delete_cf(handle, change.key),
-                }
+    /// The changes of a family, in order. The newest change of a key comes first.
+    fn sorted(&self, family: Family) -> Vec<(&Segment, &Slot)> {
+        let count = self.segments.iter().map(|it| it.slots(family).len()).sum();
+        let mut slots = Vec::with_capacity(count);
+        for segment in self.segments.iter().rev() {
+            slots.extend(segment.slots(family).iter().map(|it| (&**segment, it)));
+        }
+        // A stable sort merges the segments.
+        slots.sort_by(|(left, a), (right, b)| {
+            let heads = a.head.cmp(&b.head);
+            heads.then_with(|| left.key(a).cmp(right.key(b)))
+        });
+        slots
+    }
+
+    /// Writes the last change of each key of a family to a new table.
+    fn write_table(&self, core: &Core, family: Family, path: &Path) -> Result<(), rocksdb::Error> {
+        let mut options = core.options.state_family(family, &core.shared);
+        if family == Family::Indexes {
+            // The writer compresses as for the last level, but these tables will be merged.
+            options.set_bottommost_compression_type(DBCompressionType::None);
+        }
+        let (mut table, mut last) = (SstFileWriter::create(&options), None);
+        table.open(path)?;
+        for (segment, slot) in self.sorted(family) {
+            let change = segment.change(family, slot);
+            match change.value {
+                _ if last.replace(change.key) == Some(change.key) => {}
+                Some(value) => table.put(change.key, value)?,
+                None => table.delete(change.key)?,
             }
         }
-        Ok(batch)
+        table.finish()
+    }
+
+    fn ingest(&self, core: &Core, generation: &Generation) -> Result<(), Fault> {
+        let failed = |cause: &dyn Display| Fault::new("state", format!("write of a run: {cause}"));
+        let scratch = core.paths.state.join(SCRATCH);
+        // This fails if the directory exists. Its files could be links to tables of the state.
+        fs::create_dir(&scratch).map_err(|error| failed(&error))?;
+        let mut tables = Vec::new();
+        for family in Family::ALL {
+            if self.segments.iter().all(|it| it.slots(family).is_empty()) {
+                continue;
+            }
+            let path = scratch.join(family.name());
+            let written = self.write_table(core, family, &path);
+            written.map_err(|error| Fault::of_rocksdb("state", "write of a run", &error))?;
+            let family = generation.family(family)?;
+            tables.push(Table { family, path });
+        }
+        let ingested = ingest(&generation.db, &tables);
+        ingested.map_err(|message| failed(&DatabaseError::of(&message)))?;
+        files::remove_directory(&scratch).map_err(|error| failed(&error))
     }
 
     fn write(&self, core: &Core) -> Result<(), Fault> {
@@ -86,11 +121,10 @@ impl Run {
             return Ok(());
         };
         let generation = core.current();
-        let mut unlogged = WriteOptions::default();
-        unlogged.disable_wal(true);
-        let written = generation.db.write_opt(self.batch(&generation)?, &unlogged);
-        written.map_err(|error| Fault::of_rocksdb("state", "write of a run", &error))?;
+        self.ingest(core, &generation)?;
         core.publish(applied, self.membership.clone(), self.commands);
+        // The memtables are empty. This marks the run as durable, and waits while compaction is too
+        // far behind, which ingestion does not.
         core.flush()?;
         // The membership is the last entry of an import.
         if self.membership.is_some() {
