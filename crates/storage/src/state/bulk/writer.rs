@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 use std::fs;
+use std::hint::black_box;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
@@ -17,6 +18,7 @@ use rocksdb::{
 };
 
 use super::segment::{Segment, Slot};
+use super::summary::PREFETCHED;
 use crate::fault::{DatabaseError, Fault};
 use crate::files;
 use crate::pending::Answer;
@@ -83,12 +85,19 @@ impl Run {
         }
         let (mut table, mut last) = (SstFileWriter::create(&options), None);
         table.open(path)?;
-        for (segment, slot) in self.sorted(family) {
-            let change = segment.change(family, slot);
-            match change.value {
-                _ if last.replace(change.key) == Some(change.key) => {}
-                Some(value) => table.put(change.key, value)?,
-                None => table.delete(change.key)?,
+        let sorted = self.sorted(family);
+        for slots in sorted.chunks(PREFETCHED) {
+            // The keys are scattered. In a short loop the processor overlaps the cache misses.
+            for (segment, slot) in slots {
+                black_box(segment.key(slot).first().copied());
+            }
+            for (segment, slot) in slots {
+                let change = segment.change(family, slot);
+                match change.value {
+                    _ if last.replace(change.key) == Some(change.key) => {}
+                    Some(value) => table.put(change.key, value)?,
+                    None => table.delete(change.key)?,
+                }
             }
         }
         table.finish()
