@@ -1,7 +1,10 @@
 //! A person's name in the Vietnamese order: family, middle, given.
 
+use std::borrow::Cow;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use crate::values::date::BirthDate;
 use crate::values::faults::{Fault, FaultReason};
@@ -9,18 +12,19 @@ use crate::values::letters::{is_letter, lower};
 use crate::values::level::FeatureLevel;
 use crate::values::limits::{NAME_CHARS_MAX, NAME_PART_CHARS_MAX};
 use crate::values::reasons;
-use crate::values::spelling::{common, fold_parts, spellings};
-use crate::values::text::normalise;
+use crate::values::spelling::{common, fold, spellings};
+use crate::values::text::{bounded, normalise};
 
 const ETH: [char; 2] = ['\u{d0}', '\u{f0}'];
 
 /// Family, middle and given name, NFC. Family and middle may be empty (some ethnic groups use a single name); the given
 /// name is never empty. At most [`NAME_CHARS_MAX`] characters with the spaces between.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct PersonName {
-    family: String,
-    middle: String,
-    given: String,
+    /// Shared, because a record holds several names and the rules copy records.
+    full: Arc<str>,
+    family_end: u32,
+    given_start: u32,
 }
 
 impl PersonName {
@@ -31,37 +35,34 @@ impl PersonName {
     /// [`NAME_CHARS_MAX`], a digit or another character that no name holds, a part without any letter. Fields are `family`, `middle`, `given`.
     pub fn new(family: &str, middle: &str, given: &str) -> Result<Self, Vec<Fault>> {
         let mut faults = Vec::new();
-        let mut part = |field: &str, raw: &str| match part(raw) {
-            Ok(text) => text,
-            Err(fault) => {
+        let parts = [("family", family), ("middle", middle), ("given", given)];
+        let [family, middle, given] = parts.map(|(field, raw)| {
+            part(raw).unwrap_or_else(|fault| {
                 faults.push(fault.at(field));
-                String::new()
-            }
-        };
-        let name = Self {
-            family: part("family", family),
-            middle: part("middle", middle),
-            given: part("given", given),
-        };
-        if name.given.is_empty() && !faults.iter().any(|fault| fault.field == "given") {
+                Cow::Borrowed("")
+            })
+        });
+        if given.is_empty() && !faults.iter().any(|fault| fault.field == "given") {
             faults.push(Fault::new("given", reasons::EMPTY));
         }
-        if faults.is_empty()
-            && name.family.len() + name.middle.len() + name.given.len() + 2 > NAME_CHARS_MAX
-        {
-            let chars = name.full().chars().count();
-            if chars > NAME_CHARS_MAX {
-                faults.push(Fault::new(
-                    "",
-                    reasons::TOO_LONG.with(&[&chars, &NAME_CHARS_MAX]),
-                ));
+        if !faults.is_empty() {
+            return Err(faults);
+        }
+        let mut full = String::with_capacity(family.len() + middle.len() + given.len() + 2);
+        for part in [&family, &middle] {
+            if !part.is_empty() {
+                full.push_str(part);
+                full.push(' ');
             }
         }
-        if faults.is_empty() {
-            Ok(name)
-        } else {
-            Err(faults)
-        }
+        let given_start = full.len() as u32;
+        full.push_str(&given);
+        let full = bounded(full.into(), NAME_CHARS_MAX).map_err(|fault| vec![fault.at("")])?;
+        Ok(Self {
+            full: full.into(),
+            family_end: family.len() as u32,
+            given_start,
+        })
     }
 
     /// Splits a whole name as it is written: first word family, last word given, the rest middle.
@@ -82,44 +83,39 @@ impl PersonName {
     /// Family name, possibly empty.
     #[must_use]
     pub fn family(&self) -> &str {
-        &self.family
+        &self.full[..self.family_end as usize]
     }
 
     /// Middle name, possibly empty.
     #[must_use]
     pub fn middle(&self) -> &str {
-        &self.middle
+        self.full[self.family_end as usize..self.given_start as usize].trim_ascii()
     }
 
     /// Given name, never empty.
     #[must_use]
     pub fn given(&self) -> &str {
-        &self.given
+        &self.full[self.given_start as usize..]
     }
 
     /// The parts that are there, in order, with single spaces.
     #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.full
+    }
+
+    /// A copy of [`Self::as_str`].
+    #[must_use]
     pub fn full(&self) -> String {
-        let mut full =
-            String::with_capacity(self.family.len() + self.middle.len() + self.given.len() + 2);
-        for part in [&self.family, &self.middle, &self.given] {
-            if !part.is_empty() {
-                if !full.is_empty() {
-                    full.push(' ');
-                }
-                full.push_str(part);
-            }
-        }
-        full
+        self.as_str().to_owned()
     }
 
     /// What two spellings of one name share: the whole name in lower case, letter by letter. The tables are part of the state
     /// format (ADR 0019).
     #[must_use]
     pub fn search_key(&self) -> String {
-        let full = self.full();
-        let mut key = String::with_capacity(full.len());
-        key.extend(full.chars().map(lower));
+        let mut key = String::with_capacity(self.full.len());
+        key.extend(self.full.chars().map(lower));
         key
     }
 
@@ -138,7 +134,7 @@ impl PersonName {
     /// The full name, [folded](crate::fold).
     #[must_use]
     pub fn folded(&self) -> String {
-        fold_parts(&[&self.family, &self.middle, &self.given])
+        fold(&self.full)
     }
 
     /// What the equivalent spellings of a name, or of a part of one, have in common.
@@ -165,6 +161,20 @@ impl PersonName {
     }
 }
 
+/// By family, then middle, then given name.
+impl Ord for PersonName {
+    fn cmp(&self, other: &Self) -> Ordering {
+        let [ours, theirs] = [self, other].map(|it| (it.family(), it.middle(), it.given()));
+        ours.cmp(&theirs)
+    }
+}
+
+impl PartialOrd for PersonName {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
 /// Names are personal data.
 impl fmt::Debug for PersonName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -172,7 +182,7 @@ impl fmt::Debug for PersonName {
     }
 }
 
-fn part(raw: &str) -> Result<String, FaultReason> {
+fn part(raw: &str) -> Result<Cow<'_, str>, FaultReason> {
     let text = normalise(raw, NAME_PART_CHARS_MAX)?;
     let foreign = |character: char| {
         !(is_letter(character)
@@ -185,7 +195,7 @@ fn part(raw: &str) -> Result<String, FaultReason> {
     if !text.is_empty() && !text.chars().any(is_letter) {
         return Err(reasons::NAME_LETTER);
     }
-    Ok(text.into_owned())
+    Ok(text)
 }
 
 /// Key of the index on name and birth date: 8 bytes of BLAKE3 over the search key and the date.
@@ -212,10 +222,7 @@ impl NameKey {
     #[must_use]
     pub fn to_index(name: &PersonName, birth_date: BirthDate, level: FeatureLevel) -> Vec<Self> {
         let mut keys = vec![Self::of(name, birth_date)];
-        if [&name.family, &name.middle, &name.given]
-            .iter()
-            .any(|part| part.contains(ETH))
-        {
+        if name.full.contains(ETH) {
             keys.push(Self::of_search_key(&name.search_key_at(level), birth_date));
             keys.dedup();
         }
@@ -268,6 +275,29 @@ mod tests {
         assert_eq!(name.full(), "Nguyễn Thị Minh Khai");
         assert_eq!(PersonName::parse("Siu").unwrap().given(), "Siu");
         assert_eq!(format!("{name:?}"), "<name>");
+    }
+
+    #[test]
+    fn a_name_keeps_its_parts_and_is_ordered_by_them() {
+        let mut all = Vec::new();
+        for family in ["", "Lê", "Lê Văn"] {
+            for middle in ["", "Văn", "Văn Đức"] {
+                for given in ["An", "Đức An", "Văn Đức An"] {
+                    let name = PersonName::new(family, middle, given).unwrap();
+                    let parts = [family, middle, given];
+                    assert_eq!([name.family(), name.middle(), name.given()], parts);
+                    let words = Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty()));
+                    assert_eq!(name.as_str(), words.join(" "));
+                    all.push((name, parts));
+                }
+            }
+        }
+        for (name, parts) in &all {
+            for (other, other_parts) in &all {
+                assert_eq!(name.cmp(other), parts.cmp(other_parts));
+                assert_eq!(name == other, parts == other_parts);
+            }
+        }
     }
 
     #[test]

@@ -59,11 +59,6 @@ pub(crate) fn spellings(key: &str) -> Vec<String> {
 /// Reduces a name to its lower-case letters and digits, without diacritics, spaces or punctuation.
 #[must_use]
 pub fn fold(text: &str) -> String {
-    fold_parts(&[text])
-}
-
-/// [`fold`] of the parts, without joining them first.
-pub(crate) fn fold_parts(parts: &[&str]) -> String {
     /// The result for each character that folds to exactly one.
     static FOLDED: LazyLock<Vec<Option<char>>> = LazyLock::new(|| {
         TABULATED
@@ -71,14 +66,12 @@ pub(crate) fn fold_parts(parts: &[&str]) -> String {
             .collect()
     });
     let table = &FOLDED[..];
-    let mut folded = String::with_capacity(parts.iter().map(|part| part.len()).sum());
-    for part in parts {
-        for sign in part.chars() {
-            match table.get(sign as usize) {
-                Some(Some(plain)) => folded.push(*plain),
-                _ if sign.is_ascii() => {}
-                _ => return fold_by_decomposing(&parts.concat()),
-            }
+    let mut folded = String::with_capacity(text.len());
+    for sign in text.chars() {
+        match table.get(sign as usize) {
+            Some(Some(plain)) => folded.push(*plain),
+            _ if sign.is_ascii() => {}
+            _ => return fold_by_decomposing(text),
         }
     }
     folded
@@ -183,7 +176,6 @@ mod tests {
                 let letters = ['Đ', ' ', sign, next];
                 let text = String::from_iter(letters);
                 assert_eq!(fold(&text), fold_by_decomposing(&text));
-                assert_eq!(fold(&text), fold_parts(&["Đ", "", &text[3..]]));
                 assert_eq!(
                     common(&text),
                     spelt(&letters, &varying(&letters), u32::MAX, '\'')

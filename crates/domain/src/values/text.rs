@@ -49,7 +49,7 @@ fn is_normal_already(raw: &str) -> bool {
     !after_space || raw.is_empty()
 }
 
-fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, FaultReason> {
+pub(crate) fn bounded(text: Cow<'_, str>, chars_max: usize) -> Result<Cow<'_, str>, FaultReason> {
     if text.len() > chars_max {
         let count = text.chars().count();
         if count > chars_max {

@@ -30,7 +30,7 @@ pub(crate) fn means(
 /// Whether two forms give the same name. A name typed without diacritics agrees with any spelling.
 pub(crate) fn names_agree(one: &PersonName, other: &PersonName) -> bool {
     one.matches(other, Feature::FamiliesFromForms.level())
-        || (one.full().is_ascii() || other.full().is_ascii()) && one.folded() == other.folded()
+        || (one.as_str().is_ascii() || other.as_str().is_ascii()) && one.folded() == other.folded()
 }
 
 /// Whether they are called alike.

@@ -65,7 +65,7 @@ pub(crate) fn of(before: Option<&PersonVersion>, version: &PersonVersion) -> Vec
     add(
         FindingCode::LegacyFontText,
         "name",
-        is_legacy_font(&data.name.full()),
+        is_legacy_font(data.name.as_str()),
     );
     for (field, kin) in [
         ("father", &data.father),
@@ -76,7 +76,7 @@ pub(crate) fn of(before: Option<&PersonVersion>, version: &PersonVersion) -> Vec
             FindingCode::LegacyFontText,
             field,
             kin.as_ref()
-                .is_some_and(|kin| is_legacy_font(&kin.name.full())),
+                .is_some_and(|kin| is_legacy_font(kin.name.as_str())),
         );
     }
     for (field, place) in [
