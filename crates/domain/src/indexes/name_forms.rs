@@ -37,7 +37,7 @@ impl NameForm {
                     .collect()
             }
             Self::Partial => {
-                let mut texts = parts(&name.full());
+                let mut texts = parts(name.as_str());
                 texts.retain(|it| it != name.given());
                 texts
             }

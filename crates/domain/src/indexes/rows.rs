@@ -29,7 +29,7 @@ pub(crate) fn of_row(
         return Vec::new();
     };
     let place = ward.as_ref().map_or(office.as_str(), |it| it.as_str());
-    let (name, born) = (data.name.full(), data.birth_date);
+    let (name, born) = (data.name.as_str(), data.birth_date);
     let start = fold(name.rsplit_once(' ').map_or("", |it| it.0));
     // Many strangers in a ward share a birth year and all but one letter of their names.
     let has_day = born
@@ -37,7 +37,7 @@ pub(crate) fn of_row(
         .is_some_and(|it| (it.month(), it.day()) != (1, 1));
     let scope = if has_day { "" } else { list };
     vec![
-        Term(hash(&["row name", place, &fold(&name)])),
+        Term(hash(&["row name", place, &fold(name)])),
         Term(hash(&[
             "row birth",
             place,

@@ -6,7 +6,7 @@ use std::fmt;
 use super::name_forms::NameForm;
 use crate::engine::gates::Feature;
 use crate::{
-    AreaCode, BirthDate, FeatureLevel, Locality, PersonData, PersonId, PersonVersion, Place,
+    AreaCode, BirthDate, FeatureLevel, Locality, PersonData, PersonId, PersonVersion,
     TemporaryStay, Units, UnitsOn,
 };
 
@@ -132,9 +132,9 @@ fn places_by_province(data: &PersonData) -> BTreeMap<u8, Vec<Locality>> {
     ];
     let stay = data.temporary_residence.as_ref().map(TemporaryStay::place);
     let places = places.into_iter().chain(stay);
-    let places: BTreeSet<_> = places
-        .map(|place| Locality::of(place, &Place::default()))
-        .collect();
+    let mut places = Vec::from_iter(places.map(|place| Locality::of(place, place)));
+    places.sort_unstable();
+    places.dedup();
     let mut provinces = BTreeMap::<u8, Vec<Locality>>::new();
     for place in places {
         let largest = place

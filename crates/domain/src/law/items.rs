@@ -130,10 +130,10 @@ impl ItemList {
             let value = after.value(info.field);
             !value.is_empty() && before.is_none_or(|before| before.value(info.field) != value)
         };
-        let items = FIELDS.iter().filter(is_new).map(|info| info.item);
-        items
-            .filter(|item| *item != Item::Cmnd && !self.items.contains(item))
-            .collect()
+        let is_unlisted =
+            |info: &&FieldInfo| info.item != Item::Cmnd && !self.items.contains(&info.item);
+        let fields = FIELDS.iter().filter(is_unlisted).filter(is_new);
+        fields.map(|info| info.item).collect()
     }
 }
 

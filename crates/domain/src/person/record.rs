@@ -4,6 +4,7 @@
 use std::fmt;
 
 use crate::person::pin::{Cmnd, Pin};
+use crate::residence::domicile::Locality;
 use crate::residence::household::AbsenceCase;
 use crate::units::UnitsOn;
 use crate::values::codes::{BloodGroup, DeathKind, FindingCode, MaritalStatus, Relation, Sex};
@@ -502,25 +503,28 @@ impl PersonData {
     /// What could not be confirmed about the places, at most [`FINDINGS_MAX`].
     #[must_use]
     pub fn findings(&self, units: UnitsOn<'_>) -> Vec<Finding> {
-        let mut findings = Vec::new();
-        units.findings(
-            &self.birth_registration_place,
+        // In the order of `places`.
+        let fields = [
             "birth_registration_place",
-            &mut findings,
-        );
-        units.findings(&self.birth_place, "birth_place", &mut findings);
-        units.findings(&self.native_place, "native_place", &mut findings);
-        units.findings(
-            &self.permanent_residence,
+            "birth_place",
+            "native_place",
             "permanent_residence",
-            &mut findings,
-        );
-        units.findings(&self.current_residence, "current_residence", &mut findings);
-        if let Some(stay) = &self.temporary_residence {
-            units.findings(stay.place(), "temporary_residence.place", &mut findings);
-        }
-        if let Some(stay) = &self.temporary_absence {
-            units.findings(stay.place(), "temporary_absence.place", &mut findings);
+            "current_residence",
+            "temporary_residence.place",
+            "temporary_absence.place",
+        ];
+        let (mut findings, mut confirmed) = (Vec::new(), Locality::default());
+        for (place, field) in self.places().into_iter().zip(fields) {
+            let Some(place) = place else { continue };
+            // Only the units count, and most places of a record name the same ones.
+            let named = Locality::of(place, place);
+            if named != Locality::default() && named != confirmed {
+                let count = findings.len();
+                units.findings(place, field, &mut findings);
+                if findings.len() == count {
+                    confirmed = named;
+                }
+            }
         }
         findings.truncate(FINDINGS_MAX);
         findings

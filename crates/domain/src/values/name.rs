@@ -128,7 +128,7 @@ impl PersonName {
     /// Whether two names are spellings of each other under the rules of `level`.
     #[must_use]
     pub fn matches(&self, other: &Self, level: FeatureLevel) -> bool {
-        self == other || common(&self.search_key_at(level)) == common(&other.search_key_at(level))
+        self == other || common(self.search_key_at(level)) == common(other.search_key_at(level))
     }
 
     /// The full name, [folded](crate::fold).
@@ -148,7 +148,7 @@ impl PersonName {
                 lower(sign)
             }
         }));
-        common(&key)
+        common(key)
     }
 
     /// The capital Icelandic eth looks like the Vietnamese Đ, and some keyboards type it instead.

@@ -93,14 +93,17 @@ fn fold_by_decomposing(text: &str) -> String {
 }
 
 /// What all spellings of a name have in common.
-pub(crate) fn common(key: &str) -> String {
-    let is_older_habit = |(first, second): (char, char)| {
-        !first.is_ascii()
-            && matches!(second, 'a' | 'e' | 'y')
-            && TONES.iter().any(|[older, _]| *older == [first, second])
+pub(crate) fn common(key: String) -> String {
+    let mut previous = ' ';
+    let is_uncommon = |sign: char| {
+        let first = std::mem::replace(&mut previous, sign);
+        let is_older_habit = !first.is_ascii()
+            && matches!(sign, 'a' | 'e' | 'y')
+            && TONES.iter().any(|[older, _]| *older == [first, sign]);
+        is_older_habit || sign == APOSTROPHES[1]
     };
-    if !key.contains(APOSTROPHES[1]) && !key.chars().zip(key.chars().skip(1)).any(is_older_habit) {
-        return key.to_owned();
+    if !key.chars().any(is_uncommon) {
+        return key;
     }
     let letters: Vec<char> = key.chars().collect();
     spelt(&letters, &varying(&letters), u32::MAX, APOSTROPHES[0])
@@ -166,7 +169,7 @@ mod tests {
             spellings("h'hòe êban"),
             ["h'hòe êban", "h’hòe êban", "h'hoè êban", "h’hoè êban"]
         );
-        assert_eq!(common("h’thủy-hòa"), common("h'thuỷ-hoà"));
+        assert_eq!(common("h’thủy-hòa".into()), common("h'thuỷ-hoà".into()));
     }
 
     #[test]
@@ -177,7 +180,7 @@ mod tests {
                 let text = String::from_iter(letters);
                 assert_eq!(fold(&text), fold_by_decomposing(&text));
                 assert_eq!(
-                    common(&text),
+                    common(text),
                     spelt(&letters, &varying(&letters), u32::MAX, '\'')
                 );
             }

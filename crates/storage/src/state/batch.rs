@@ -10,6 +10,9 @@ use super::generation::Reader;
 use super::schema::Family;
 use crate::codec::{self, Kind};
 
+/// A guess at the bytes of all changes for each one in an index, which saves copying the slots.
+const BYTES_PER_INDEX_KEY: usize = 150;
+
 /// Changes that are not written yet. Prints nothing of what it holds.
 #[derive(Default)]
 pub struct Changes {
@@ -45,10 +48,12 @@ impl Slot {
 
 impl Changes {
     pub(super) fn with_capacity(bytes: usize) -> Self {
-        Self {
+        let mut changes = Self {
             buffer: Vec::with_capacity(bytes),
             slots: Default::default(),
-        }
+        };
+        changes.slots[Family::Indexes.place()].reserve(bytes / BYTES_PER_INDEX_KEY);
+        changes
     }
 
     /// Bytes gathered so far.
