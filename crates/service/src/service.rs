@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use banyan_consensus::Consensus;
-use banyan_domain::{CalendarDate, NodeId, Position, Timestamp, Units, UnitsOn};
+use banyan_domain::{Actor, CalendarDate, NodeId, Position, Timestamp, Units, UnitsOn};
 use banyan_objects::Objects;
 use banyan_storage::{ReadView, Stores};
 use banyan_topology::Topology;
@@ -27,10 +27,10 @@ use crate::pipeline::bodies::{BUDGET_BYTES_DEFAULT, BodyBudget};
 use crate::pipeline::caller::{Authenticated, CallContext};
 use crate::pipeline::clock::SharedClock;
 use crate::pipeline::commands::quota::RegistrationQuota;
-use crate::pipeline::erased::Erased;
+use crate::pipeline::errors;
 use crate::pipeline::limiter::ConcurrencyLimiter;
+use crate::pipeline::long_work::{LongWork, Size};
 use crate::pipeline::operation::Operation;
-use crate::pipeline::{errors, panics};
 use crate::sharing::directory::limits::Rates;
 use crate::sharing::directory::usage::Usage;
 
@@ -66,8 +66,10 @@ pub struct ServiceParts {
     pub randomness: Mutex<Box<dyn RngCore + Send>>,
     /// Numbers that areas got today.
     pub allotments: RegistrationQuota,
-    /// For the reads that storage does on its own threads.
+    /// Limits the long reads that are waiting or running.
     pub long_reads: ConcurrencyLimiter,
+    /// The threads for long work.
+    pub long_work: LongWork,
     /// Scans that wait for their next page.
     pub scans: HeldScans,
     /// The running or latest integrity check.
@@ -195,30 +197,25 @@ impl ServiceParts {
             .map_err(|fault| errors::storage_detail(&fault))
     }
 
-    /// Does a long read on a thread of storage. One principal has at most half of them, and leaves others room.
-    pub(crate) async fn read_apart<T: Send + 'static>(
+    /// Runs a computation of a request, off the request threads unless it is small.
+    pub async fn compute<T>(&self, caller: &Actor, size: Size, work: impl FnOnce() -> T) -> T {
+        let caller = caller.principal.as_str();
+        self.long_work.run(caller, size, work).await
+    }
+
+    /// [`Self::compute`] for a long read, which is refused if too many are waiting.
+    pub(crate) async fn read_apart<T>(
         &self,
         context: &CallContext,
-        work: impl FnOnce() -> Result<T, ErrorDetail> + Send + 'static,
+        work: impl FnOnce() -> Result<T, ErrorDetail>,
     ) -> Result<T, ErrorDetail> {
-        let busy =
-            |text: String| ErrorDetail::new(Code::Overloaded, text).with_retry_after(BUSY_RETRY);
         let principal = &context.actor().principal;
         let place = self.long_reads.take(principal, self.clock.monotonic());
-        let place = place.map_err(|_| {
-            busy("node or caller limit of concurrent long reads reached".to_owned())
+        let _place = place.map_err(|_| {
+            let text = "node or caller limit of concurrent long reads reached";
+            ErrorDetail::new(Code::Overloaded, text).with_retry_after(BUSY_RETRY)
         })?;
-        // Kept until the thread is done with it, also where the caller has gone away.
-        let work = move || {
-            let _place = place;
-            panics::contain(work)?.map(Erased::new)
-        };
-        let pending = self.stores.state.read_apart(work);
-        let pending = pending.map_err(|full| busy(full.to_string()))?;
-        pending
-            .await
-            .map_err(|fault| errors::storage_detail(&fault))?
-            .map(Erased::restore)
+        self.compute(context.actor(), Size::Large, work).await
     }
 
     /// Salts for `count` commands: chosen once, here, and carried inside the command from then on.

@@ -77,16 +77,15 @@ pub(crate) async fn get_statistics(
         .flatten();
     let year = faults.none(year.unwrap_or(today.year()))?;
     let precision = Precision::of(reading.units()?, context.actor(), area);
-    let sum = move || {
+    let sum = || {
         let report = reading.read(|view| view.statistics(area, year, today))?;
         let publisher = Publisher {
             units: reading.units()?,
             precision,
         };
-        let tables = publisher.tables(area, &report);
-        Ok((tables, reading))
+        Ok(publisher.tables(area, &report))
     };
-    let (tables, reading) = service.read_apart(context, sum).await?;
+    let tables = service.read_apart(context, sum).await?;
     Ok(GetStatisticsResponse {
         year: year.into(),
         current_year: today.year().into(),

@@ -102,9 +102,9 @@ pub use state::changed::first_where_not;
 pub use state::{
     Applied, BREACHES_TOLD_MAX, Changes, Checkpoint, CheckpointFile, CheckpointManifest, Decided,
     DigestState, EncodedVersion, EntryKind, EntryResult, Found, GroupBounds, Guest, Incoming,
-    InstallError, InstallStep, IntegrityReport, Invariant, LONG_READS_MAX, Likeness,
-    ManifestDigest, ManifestError, NameMatch, NameQuery, ReadView, ReadersBusy, Records, Reserved,
-    Rewind, Series, Snapshot, StateEntry, StateStore, StateView, TimeChange, UpgradeStep,
-    VerifiedCheckpoint, VerifyError, Violation, WorkRange, decide, open, registers, schema,
+    InstallError, InstallStep, IntegrityReport, Invariant, Likeness, ManifestDigest, ManifestError,
+    NameMatch, NameQuery, ReadView, Records, Reserved, Rewind, Series, Snapshot, StateEntry,
+    StateStore, StateView, TimeChange, UpgradeStep, VerifiedCheckpoint, VerifyError, Violation,
+    WorkRange, decide, open, registers, schema,
 };
 pub use stores::{OpenError, Stores, check_directory, purge_allowed};

@@ -11,10 +11,11 @@ use banyan_service::cluster::plan::member;
 use banyan_service::pipeline::admission::Gate;
 use banyan_service::pipeline::clock::SharedClock;
 use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Counter};
+use banyan_service::pipeline::long_work::{LONG_READS_MAX, LongWork};
 use banyan_service::{
     Drills, HeldScans, NodeFacts, RegistrationQuota, Service, ServiceParts, Verifications,
 };
-use banyan_storage::{FaultCell, FirstStart, LONG_READS_MAX, Stores};
+use banyan_storage::{FaultCell, FirstStart, Stores};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::runtime::Runtime;
@@ -269,6 +270,11 @@ impl Node {
         if !drained {
             tracing::warn!("requests were still running at the drain deadline and are cut off");
         }
+        if let Some(service) = self.service.get() {
+            self.edge.block_on(async {
+                let _ = tokio::time::timeout(RUNTIME_STOP_MAX, service.long_work.close()).await;
+            });
+        }
         self.edge.shutdown_timeout(RUNTIME_STOP_MAX);
         self.backups.stop();
         self.raft.block_on(async {
@@ -449,6 +455,7 @@ impl Node {
             metrics: Arc::clone(&parts.metrics),
             allotments: RegistrationQuota::new(self.config.numbers_per_day()),
             long_reads: ConcurrencyLimiter::new(LONG_READS_MAX),
+            long_work: LongWork::default(),
             scans: HeldScans::new(
                 self.config.limits().scan_idle_max(),
                 self.config.limits().scan_total_max(),

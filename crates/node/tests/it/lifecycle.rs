@@ -98,16 +98,13 @@ fn a_follower_does_not_report_an_unfinished_bootstrap_as_done() {
 }
 
 #[test]
-fn stopping_does_not_wait_for_ever_for_a_thread_of_the_stores() {
+fn stopping_does_not_wait_for_ever_for_a_reader_of_the_stores() {
     let mut cluster = TestCluster::start(1);
     let node = cluster.nodes[0].take().unwrap();
     let closed = node.stores().closed();
-    let (release, released) = std::sync::mpsc::channel::<()>();
     let view = node.stores().state.view().unwrap();
-    let read = move || drop((released.recv_timeout(4 * PATIENCE), view));
-    let _reading = node.stores().state.read_apart(read).unwrap();
     assert!(!node.stop());
-    drop(release);
+    drop(view);
     assert!(closed.wait(PATIENCE));
 }
 

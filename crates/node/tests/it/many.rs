@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use banyan_storage::LONG_READS_MAX;
+use banyan_service::pipeline::long_work::LONG_READS_MAX;
 use banyan_wire::errors::{self, Code};
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::v1::batch_answer::Answer;

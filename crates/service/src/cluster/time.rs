@@ -173,11 +173,7 @@ async fn plan_rewind(
     context: &CallContext,
     times: Times,
 ) -> Result<Rewind, ErrorDetail> {
-    let (view, node) = (service.view()?, service.stores.fault());
-    let plan = move || {
-        let rewind = view.plan_rewind(Timestamp(times.clock));
-        rewind.map_err(|fault| errors::view_detail(&node, fault))
-    };
+    let plan = || service.read_local(|view| view.plan_rewind(Timestamp(times.clock)));
     let rewind = service.read_apart(context, plan).await?;
     if rewind.key_floor.get() - times.clock > KEY_AHEAD_MAX_MS {
         return Err(refusal(format!(

@@ -85,9 +85,8 @@ pub(crate) async fn get_outbox_item(
                 "a withdrawn item has no slip",
             ));
         }
-        let (printer, item) = (service.clone(), item.clone());
         let signer = service.document_signer().await?;
-        let print = move || crate::documents::slip(&printer, &signer, &item);
+        let print = || crate::documents::slip(service, &signer, &item);
         let (code, pdf) = service.read_apart(context, print).await?;
         (response.slip_code, response.slip_pdf) = (code, pdf.into());
     }

@@ -11,6 +11,7 @@ pub(crate) mod consistency;
 pub mod erased;
 pub mod errors;
 pub mod limiter;
+pub mod long_work;
 pub mod operation;
 pub mod panics;
 pub(crate) mod purposes;

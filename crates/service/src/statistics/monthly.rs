@@ -46,13 +46,13 @@ pub(crate) async fn get_monthly_report(
         &scope,
     )
     .map_err(|denial| denied(context.actor(), denial))?;
-    let sum = move || {
+    let sum = || {
         let years = (year..=today.year())
             .map(|year| reading.read(|view| view.statistics(area, year, today)));
         let years = years.collect::<Result<Vec<_>, _>>()?;
-        Ok((tables(reading.units()?, area, &years, month), reading))
+        Ok(tables(reading.units()?, area, &years, month))
     };
-    let (tables, reading) = service.read_apart(context, sum).await?;
+    let tables = service.read_apart(context, sum).await?;
     Ok(GetMonthlyReportResponse {
         as_of: Some(service.close_reading(reading)?),
         ..tables

@@ -1,7 +1,7 @@
 //! The state store: everything that is replicated, on a RocksDB that writes no log of its own.
 //!
-//! * [`StateStore`]: the handle. One thread applies, one flushes and takes checkpoints, one hashes, one merges small
-//!   tables, and a pool does long reads.
+//! * [`StateStore`]: the handle. One thread applies, one flushes and takes checkpoints, one hashes, and one merges small
+//!   tables.
 //! * [`ReadView`]: one snapshot for a whole request; it is what `apply` sees, too.
 //! * [`schema`]: the keys.
 //! * [`Checkpoint`], [`Incoming`] and [`VerifiedCheckpoint`]: how a state leaves a node and how it arrives.
@@ -32,7 +32,6 @@ mod maintenance;
 mod markers;
 mod merge;
 mod offices;
-mod readers;
 mod recent;
 mod records;
 mod repairs;
@@ -59,7 +58,6 @@ pub use examine::{BREACHES_TOLD_MAX, IntegrityReport, Invariant, Violation};
 pub use guests::Guest;
 pub use install::{Incoming, InstallError, InstallStep, VerifiedCheckpoint};
 pub use offices::registers;
-pub use readers::{LONG_READS_MAX, ReadersBusy};
 pub use records::{Records, Snapshot, open};
 pub use reservations::{Reserved, Series};
 pub use store::StateStore;

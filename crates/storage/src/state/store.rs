@@ -18,7 +18,6 @@ use super::digest::{self, DigestBoard, DigestState};
 use super::inbox::Inbox;
 use super::install::{Incoming, InstallError, VerifiedCheckpoint};
 use super::maintenance::{self, UpkeepJob};
-use super::readers::{Readers, ReadersBusy};
 use super::schema::Family;
 use super::verify::Apart;
 use super::view::{Applied, ReadView};
@@ -44,7 +43,6 @@ struct Inner {
     threads: Vec<JoinHandle<()>>,
     /// The thread that merges tables ends when its sender is dropped.
     merger: Option<(SyncSender<()>, JoinHandle<()>)>,
-    readers: Readers,
 }
 
 impl std::fmt::Debug for StateStore {
@@ -165,7 +163,6 @@ impl StateStore {
             apply_jobs: Mutex::new(Some(apply_sender)),
             upkeep_jobs: Mutex::new(Some(upkeep_sender)),
             threads,
-            readers: Readers::start().map_err(io_error)?,
         })))
     }
 
@@ -219,17 +216,6 @@ impl StateStore {
     pub fn shared_view(&self) -> Result<Arc<ReadView>, Fault> {
         self.0.core.fault.check()?;
         self.0.core.shared_view.of(self.0.core.current())
-    }
-
-    /// Does a long read on a thread of its own, with a view that it brings along. Resolves with what it returns.
-    ///
-    /// # Errors
-    /// [`ReadersBusy`] at once, while 64 reads wait; a fault that is not sticky if the store was closed meanwhile.
-    pub fn read_apart<T: Send + 'static>(
-        &self,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<Pending<T>, ReadersBusy> {
-        self.0.readers.read(work)
     }
 
     /// Makes what is applied durable, all families at once. Resolves with the position that is durable then.

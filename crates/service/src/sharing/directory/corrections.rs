@@ -35,17 +35,17 @@ pub(crate) async fn list_corrections(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let (actor, from) = (context.actor().clone(), PersonId(request.cursor));
-    let list = move || {
+    let (actor, from) = (context.actor(), PersonId(request.cursor));
+    let list = || {
         let person = match (pin, actor.citizen()) {
             (Some(pin), _) => reading.read(|view| view.get_by_pin(&pin))?,
             (None, Some(own)) => reading.read(|view| view.version(own))?,
-            (None, None) => return Ok((open_in_area(&reading, &actor, from, limit)?, reading)),
+            (None, None) => return open_in_area(&reading, actor, from, limit),
         };
-        let page = person.map(|person| of_person(&reading, &actor, &person, limit));
-        Ok((page.transpose()?.unwrap_or_default(), reading))
+        let page = person.map(|person| of_person(&reading, actor, &person, limit));
+        Ok(page.transpose()?.unwrap_or_default())
     };
-    let (page, reading) = service.read_apart(context, list).await?;
+    let page = service.read_apart(context, list).await?;
     let mut persons: Vec<_> = page
         .corrections
         .iter()

@@ -48,8 +48,8 @@ pub(crate) async fn list_followers(
         return Err(not_found());
     };
     let now_ms = citizen.map(|_| service.clock.now_ms());
-    let read = move || {
-        let followers = reading.read(|view| {
+    let read = || {
+        reading.read(|view| {
             let mut found = Vec::new();
             for list in view.customer_lists()? {
                 if let Some(it) = follower(view, &list, &person, now_ms)?
@@ -59,10 +59,9 @@ pub(crate) async fn list_followers(
                 }
             }
             Ok(found)
-        })?;
-        Ok((followers, reading))
+        })
     };
-    let (followers, reading) = service.read_apart(context, read).await?;
+    let followers = service.read_apart(context, read).await?;
     let response = |as_of| v1::ListFollowersResponse { followers, as_of };
     service.disclose(context, reading, access, response).await
 }

@@ -157,7 +157,7 @@ pub(crate) async fn list_customers(
             ErrorDetail::invalid_fields(&[Fault::new("cursor", rule)])
         })?,
     };
-    let read = move || {
+    let read = || {
         let (mut page, mut persons) = (v1::ListCustomersResponse::default(), Vec::new());
         reading.read(|view| {
             let records = view.customers(&list, from, PAGE + 1)?;
@@ -184,9 +184,9 @@ pub(crate) async fn list_customers(
             }
             Ok(())
         })?;
-        Ok((page, persons, reading))
+        Ok((page, persons))
     };
-    let (page, persons, reading) = service.read_apart(context, read).await?;
+    let (page, persons) = service.read_apart(context, read).await?;
     let mut access = Access::new("ListCustomers", Text::new(&request.purpose).ok(), persons);
     access.delay_ms = delay_ms;
     service.disclose(context, reading, access, |_| page).await
