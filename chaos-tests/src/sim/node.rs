@@ -39,6 +39,8 @@ pub struct Settings {
     pub log_policy: LogPolicy,
     /// How large a group of the state may become.
     pub group: GroupBounds,
+    /// The weight at which a batch is divided.
+    pub part_weight_max: usize,
 }
 
 /// What a client asks a node.
@@ -291,6 +293,7 @@ impl Node {
             network: wire.clone(),
             timing: settings.timing,
             log_policy: settings.log_policy,
+            part_weight_max: settings.part_weight_max,
             preference: Preference {
                 sites: vec!["central".to_owned()],
                 healthy_for: Duration::from_secs(5),

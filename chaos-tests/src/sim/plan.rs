@@ -72,6 +72,7 @@ impl Plan {
                 commands: rng.random_range(1..40),
                 conformance: false,
             },
+            part_weight_max: [3, 8, banyan_domain::engine::ENTRY_WEIGHT_MAX][(seed % 3) as usize],
         };
         let far = rng.random_bool(0.3);
         let link = Link {

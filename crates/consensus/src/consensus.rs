@@ -196,6 +196,7 @@ impl<R: AsyncRuntime> Consensus<R, StateMachine<R>> {
             cluster,
             timing,
             log_policy,
+            part_weight_max: banyan_domain::engine::ENTRY_WEIGHT_MAX,
             preference,
             // A node that cannot apply entries must not lead.
             busy_for: Arc::new(move || match fault.apply_stall() {
@@ -259,6 +260,7 @@ where
             Arc::clone(&parts.clock),
             clocks.clone(),
             parts.timing.election_max,
+            parts.part_weight_max,
         );
         let time = ClusterClock::new(Arc::clone(&parts.clock), clocks.clone());
         let leader = LeaderBarriers::start(&raft, parts.timing, time);
@@ -574,12 +576,15 @@ where
     R: AsyncRuntime,
     SM: RaftStateMachine<TypeConfig<R>>,
 {
-    /// Proposes commands and waits, at most `within`, until they are applied on this node; one outcome for each, in order. They
-    /// share a log entry with each other, and perhaps with other callers' commands. One call takes at most
-    /// [`ENTRY_COMMANDS_MAX`](crate::ENTRY_COMMANDS_MAX), of [`ENTRY_BYTES_MAX`](crate::ENTRY_BYTES_MAX) bytes encoded. Callers authorise before.
+    /// Proposes commands and waits, at most `within`, until they are applied on this node. Returns
+    /// one outcome for each, in order. Heavy commands take several log entries, and other callers'
+    /// commands may come between them. One call takes at most
+    /// [`ENTRY_COMMANDS_MAX`](crate::ENTRY_COMMANDS_MAX), of
+    /// [`ENTRY_BYTES_MAX`](crate::ENTRY_BYTES_MAX) bytes encoded. Callers authorise before.
     ///
     /// # Errors
-    /// See [`ProposeError`]; only `OutcomeUnknown` leaves open whether the commands are applied.
+    /// See [`ProposeError`]; only `OutcomeUnknown` leaves open whether the commands, or the first
+    /// of them, are applied.
     pub async fn propose(
         &self,
         envelopes: Vec<Envelope>,

@@ -72,6 +72,8 @@ pub struct Parts<LS, SM, NF> {
     pub timing: Timing,
     /// When snapshots are taken and logs purged.
     pub log_policy: LogPolicy,
+    /// A caller's commands are proposed in parts of at most this weight.
+    pub part_weight_max: usize,
     /// Where the leader should be.
     pub preference: Preference,
     /// How long the log's disk has been busy with one write.

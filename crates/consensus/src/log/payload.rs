@@ -101,6 +101,8 @@ pub(crate) struct EncodedBatch {
     pub(crate) bytes: Bytes,
     /// How many commands they hold.
     pub(crate) count: usize,
+    /// The estimated work of applying them.
+    pub(crate) weight: usize,
 }
 
 /// Encodes the commands of one caller.
@@ -115,6 +117,7 @@ pub(crate) fn encode_commands(envelopes: &[Envelope]) -> EncodedBatch {
     EncodedBatch {
         bytes: buffer.into(),
         count: envelopes.len(),
+        weight: crate::writes::parts::weight(envelopes),
     }
 }
 

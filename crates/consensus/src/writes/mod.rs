@@ -2,6 +2,7 @@
 
 pub(crate) mod backpressure;
 pub(crate) mod error;
+pub(crate) mod parts;
 pub(crate) mod proposer;
 pub(crate) mod queue;
 pub(crate) mod quorum_wait;

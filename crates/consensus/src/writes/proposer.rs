@@ -9,6 +9,7 @@
 
 use std::{marker::PhantomData, sync::Arc, time::Duration};
 
+use banyan_domain::engine::ENTRY_WEIGHT_MAX;
 use banyan_domain::{Envelope, Outcome, Position, Timestamp};
 use banyan_seeded_bugs::{SeededBug, planted};
 use openraft::{
@@ -25,12 +26,15 @@ use crate::{
     types::{CommittedLeader, Payload, Response, TypeConfig},
     writes::backpressure::{Admitted, Class, Load},
     writes::error::{ProposeError, RETRY_AFTER, refusal},
+    writes::parts::split,
     writes::queue::{Answer, Ask, Caller, Job, Jobs, Ticket},
     writes::quorum_wait::{self, unless_alone},
 };
 
 /// Commands of one entry at most. Replicas decode and apply an entry as a whole.
 pub const ENTRY_COMMANDS_MAX: usize = 1_000;
+// A command weighs at least 1, so the bound on weight also bounds the commands.
+const _: () = assert!(ENTRY_WEIGHT_MAX <= ENTRY_COMMANDS_MAX);
 /// Encoded bytes of one entry after which no further caller joins it.
 pub(crate) const ENTRY_BYTES_JOINED: usize = 1 << 20;
 /// Encoded bytes of one entry at most: what a single caller may propose at once.
@@ -55,6 +59,7 @@ pub(crate) struct Proposer<R> {
     held: watch::Sender<bool>,
     /// Has a receiver for each entry that has passed the hold and is not answered.
     unanswered: watch::Sender<()>,
+    part_weight_max: usize,
     runtime: PhantomData<fn() -> R>,
 }
 
@@ -77,6 +82,7 @@ impl<R> Clone for Proposer<R> {
             load: self.load.clone(),
             held: self.held.clone(),
             unanswered: self.unanswered.clone(),
+            part_weight_max: self.part_weight_max,
             runtime: PhantomData,
         }
     }
@@ -89,6 +95,7 @@ impl<R: AsyncRuntime> Proposer<R> {
         clock: Arc<dyn Clock>,
         clocks: VoterClocks,
         election_max: Duration,
+        part_weight_max: usize,
     ) -> Self
     where
         SM: RaftStateMachine<TypeConfig<R>>,
@@ -114,6 +121,7 @@ impl<R: AsyncRuntime> Proposer<R> {
             load,
             held,
             unanswered,
+            part_weight_max,
             runtime: PhantomData,
         }
     }
@@ -136,7 +144,8 @@ impl<R: AsyncRuntime> Proposer<R> {
         self.load.refuses(commands, on_their_way)
     }
 
-    /// Proposes commands and waits for their outcomes.
+    /// Proposes commands and waits for their outcomes. Each part of a heavy batch waits for the
+    /// outcomes of the one before it: a leader may refuse one entry and still take the next.
     pub(crate) async fn propose(
         &self,
         envelopes: &[Envelope],
@@ -145,8 +154,10 @@ impl<R: AsyncRuntime> Proposer<R> {
         if envelopes.is_empty() {
             return Ok(Vec::new());
         }
-        let encoded = payload::encode_commands(envelopes);
-        let (commands, bytes) = (encoded.count, encoded.bytes.len());
+        let parts = split(envelopes, self.part_weight_max);
+        let parts = Vec::from_iter(parts.into_iter().map(payload::encode_commands));
+        let commands = envelopes.len();
+        let bytes: usize = parts.iter().map(|it| it.bytes.len()).sum();
         if commands > ENTRY_COMMANDS_MAX || bytes > ENTRY_BYTES_MAX {
             return Err(ProposeError::TooLarge { commands, bytes });
         }
@@ -154,15 +165,25 @@ impl<R: AsyncRuntime> Proposer<R> {
             .load
             .admit(commands)
             .map_err(|retry_after| ProposeError::Overloaded { retry_after })?;
-        let queue = match Class::of(commands) {
-            Class::Single => &self.single,
-            Class::Bulk => &self.bulk,
-        };
-        let ask = Ask::Batch(encoded);
-        match self.submit(queue, ask, Some(place), within).await? {
-            Answer::Outcomes(outcomes) if outcomes.len() == commands => Ok(outcomes),
-            _ => Err(ProposeError::OutcomeUnknown),
+        let (mut place, mut outcomes) = (Some(place), Vec::<Outcome>::new());
+        let begun = R::Instant::now();
+        for part in parts {
+            let count = part.count;
+            let queue = match Class::of(count) {
+                Class::Single => &self.single,
+                Class::Bulk => &self.bulk,
+            };
+            // The batch is admitted once, and keeps its place until its last part is answered.
+            let place = place.take_if(|_| outcomes.len() + count == commands);
+            let left = within.saturating_sub(begun.elapsed());
+            match self.submit(queue, Ask::Batch(part), place, left).await {
+                Ok(Answer::Outcomes(decided)) if decided.len() == count => outcomes.extend(decided),
+                Err(error) if outcomes.is_empty() => return Err(error),
+                // Any other error would claim that nothing has taken effect.
+                _ => return Err(ProposeError::OutcomeUnknown),
+            }
         }
+        Ok(outcomes)
     }
 
     /// Proposes a digest mark; answers with its position once it is applied here.
@@ -359,7 +380,7 @@ impl UnderWay {
 fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
     let mut parts = Vec::new();
     let mut callers = Vec::new();
-    let (mut commands, mut bytes) = (0, 0);
+    let (mut weight, mut bytes) = (0, 0);
     let mut candidate = Some(first);
     while let Some(job) = candidate.take() {
         match &job.ask {
@@ -387,11 +408,11 @@ fn gather(first: Job, jobs: &mut Jobs, stamp: Timestamp) -> Option<Batch> {
             }
             Ask::Batch(encoded)
                 if callers.is_empty()
-                    || (commands + encoded.count <= ENTRY_COMMANDS_MAX
+                    || (weight + encoded.weight <= ENTRY_WEIGHT_MAX
                         && bytes + encoded.bytes.len() <= ENTRY_BYTES_JOINED) =>
             {
                 if job.ticket.take() {
-                    commands += encoded.count;
+                    weight += encoded.weight;
                     bytes += encoded.bytes.len();
                     parts.push(encoded.bytes.clone());
                     callers.push((encoded.count, job.caller));

@@ -130,6 +130,20 @@ async fn more_than_an_entry_holds_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_heavy_batch_fills_several_entries_in_order() {
+    let cluster = Cluster::started(1, 0, LogPolicy::default()).await;
+    let weight = fixtures::envelopes(0..1)[0].command.weight();
+    let fitting = banyan_domain::engine::ENTRY_WEIGHT_MAX / weight;
+    let commands = 0..fitting as u64 + 3;
+    let outcomes = cluster.propose(commands.clone()).await;
+    let positions = Vec::from_iter(outcomes.iter().map(|it| it.position.index));
+    assert!(positions.is_sorted());
+    let entries = positions.chunk_by(|one, next| one == next);
+    assert_eq!(Vec::from_iter(entries.map(<[u64]>::len)), [fitting, 3]);
+    assert!(cluster.propose(commands).await.iter().all(|it| it.replayed));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_province_receives_compressed_entries_and_reaches_the_same_state() {
     let cluster = Cluster::started(1, 1, LogPolicy::default()).await;
     for batch in 0..10 {

@@ -358,6 +358,7 @@ pub(crate) async fn start_adjusted(
         network: Script(peers.clone()),
         timing,
         log_policy: LogPolicy::default(),
+        part_weight_max: banyan_domain::engine::ENTRY_WEIGHT_MAX,
         preference: Preference::default(),
         busy_for: Arc::new(|| Duration::ZERO),
         clock: Arc::new(SystemClock),

@@ -7,6 +7,8 @@ pub(crate) mod features;
 pub(crate) mod gates;
 pub mod rules;
 pub(crate) mod state;
+mod weight;
 
 pub use gates::Feature;
 pub use state::tables::Tables;
+pub use weight::ENTRY_WEIGHT_MAX;

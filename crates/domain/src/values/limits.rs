@@ -80,7 +80,7 @@ pub const NAMED_BY_MAX: usize = 128;
 /// Findings kept with one version.
 pub const FINDINGS_MAX: usize = 64;
 
-/// Commands in one batch, and so in one log entry.
+/// Commands in one batch, and in one log entry.
 pub const BATCH_COMMANDS_MAX: usize = 1_000;
 
 /// How long the first outcome under an idempotency key is answered again, in milliseconds after the key was made: 30 days.

@@ -43,6 +43,7 @@ fn commands(count: usize, bytes: usize) -> Ask {
     Ask::Batch(EncodedBatch {
         bytes: Bytes::from(vec![0; bytes]),
         count,
+        weight: count,
     })
 }
 
@@ -112,6 +113,23 @@ fn only_small_entries_to_near_voters_are_limited_to_two() {
     assert_eq!(in_flight(commands(1, 10), 20), 8);
     assert_eq!(in_flight(commands(1_000, 10), 1), 8);
     assert_eq!(in_flight(Ask::DigestMark, 1), 8);
+}
+
+#[test]
+fn callers_share_an_entry_by_weight() {
+    let heavy = || {
+        Ask::Batch(EncodedBatch {
+            bytes: Bytes::new(),
+            count: 1,
+            weight: ENTRY_WEIGHT_MAX / 2,
+        })
+    };
+    let (single, _bulk, mut jobs) = queues();
+    for _ in 0..2 {
+        single.try_send(job(heavy()).0).ok().unwrap();
+    }
+    let batch = gather(job(heavy()).0, &mut jobs, NOW).unwrap();
+    assert_eq!(counts(&batch), [1, 1]);
 }
 
 #[test]
