@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::{fmt, io, marker::PhantomData};
 
 use banyan_domain::Position;
+use banyan_domain::engine::ENTRY_WEIGHT_MAX;
 use banyan_storage::{EntryKind, EntryResult, FaultCell, InstallError, StateEntry, StateStore};
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use openraft::{
@@ -29,6 +30,7 @@ use crate::{
         Entry, LogId, Membership, Payload, Response, SnapshotMeta, StoredMembership, TypeConfig,
         log_id, position,
     },
+    writes::parts,
 };
 
 /// Entries of one group at most, and their bytes: what waits in memory beside the group that is being applied.
@@ -261,6 +263,14 @@ impl<R: AsyncRuntime> UnderWay<R> {
     }
 }
 
+fn weight(kind: &EntryKind) -> usize {
+    match kind {
+        EntryKind::Commands { envelopes, .. } => parts::weight(envelopes),
+        EntryKind::Upgrade(_) => ENTRY_WEIGHT_MAX,
+        _ => 1,
+    }
+}
+
 fn shape(kind: &EntryKind) -> Shape {
     match kind {
         EntryKind::Blank
@@ -307,6 +317,8 @@ impl<R: AsyncRuntime, S: StateDisk> RaftStateMachine<TypeConfig<R>> for StateMac
         let mut next = entries.next().await;
         while let Some(first) = next.take() {
             let (mut group, mut waiting, mut bytes) = (Vec::new(), Vec::new(), 0);
+            // A group is answered as a whole, so one that callers wait for is kept light.
+            let mut awaited_weight = 0;
             let mut item = Some(first);
             while let Some(received) = item.take() {
                 let (entry, responder) = received?;
@@ -315,9 +327,15 @@ impl<R: AsyncRuntime, S: StateDisk> RaftStateMachine<TypeConfig<R>> for StateMac
                     EntryPayload::Blank | EntryPayload::Membership(_) => 0,
                 };
                 let entry = self.state_entry(entry).await?;
+                if responder.is_some() {
+                    awaited_weight += weight(&entry.kind);
+                }
                 waiting.push((shape(&entry.kind), responder));
                 group.push(entry);
-                if group.len() < GROUP_ENTRIES_MAX && bytes < GROUP_BYTES_MAX {
+                if group.len() < GROUP_ENTRIES_MAX
+                    && bytes < GROUP_BYTES_MAX
+                    && awaited_weight < ENTRY_WEIGHT_MAX
+                {
                     item = entries.next().now_or_never().flatten();
                 }
             }
