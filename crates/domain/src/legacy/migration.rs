@@ -12,6 +12,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::civil::rules::families;
+use crate::engine::ENTRY_WEIGHT_MAX;
 use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
@@ -37,6 +38,18 @@ use crate::{
 };
 
 const DERIVED: &str = Repair::FamilyDerived.reason();
+
+/// The records that one log entry migrates to `target`, so that it is as heavy as a full entry of
+/// commands.
+#[must_use]
+pub const fn step_records(target: FeatureLevel) -> u32 {
+    let record_weight = match target {
+        // These write most of the indexes and derive every family.
+        FeatureLevel::RELEASE_0_3 | FeatureLevel::RELEASE_0_4 => 12,
+        _ => 4,
+    };
+    (ENTRY_WEIGHT_MAX / record_weight) as u32
+}
 
 /// Migrates a range of records to `target` from the level before it.
 ///

@@ -8,4 +8,4 @@ pub(crate) mod level_3;
 pub(crate) mod migration;
 
 pub use crate::engine::features::UPGRADE_PRINCIPAL;
-pub use migration::{Repair, has_drifted, migrate, migrate_to};
+pub use migration::{Repair, has_drifted, migrate, migrate_to, step_records};

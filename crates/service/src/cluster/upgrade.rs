@@ -5,7 +5,7 @@ use std::time::Duration;
 use banyan_consensus::MemberStatus;
 use banyan_consensus::network::PeerVersion;
 use banyan_domain::engine::Feature;
-use banyan_domain::legacy::Repair;
+use banyan_domain::legacy::{Repair, step_records};
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_storage::UpgradeStep;
 use banyan_wire::errors::Code;
@@ -21,8 +21,6 @@ use crate::pipeline::errors;
 use crate::pipeline::errors::not_leader;
 use crate::{CallContext, Service};
 
-/// Records per log entry. Writes that commit after a step wait until it is applied.
-const STEP_RECORDS: u32 = 1_000;
 /// How long one call migrates before it reports progress.
 const CALL_TIME: Duration = Duration::from_secs(1);
 /// How often the leader looks for an unfinished migration, and how long it waits for one step.
@@ -83,10 +81,9 @@ pub(crate) fn migration_job() -> Job {
                 if !progress.migrating {
                     return Ok(Outcome::Idle);
                 }
-                let step = UpgradeStep {
-                    target: FeatureLevel(progress.level + 1),
-                    records: STEP_RECORDS,
-                };
+                let target = FeatureLevel(progress.level + 1);
+                let records = step_records(target);
+                let step = UpgradeStep { target, records };
                 let proposed = run.service.consensus.upgrade(step, MIGRATION_PERIOD).await;
                 proposed
                     .map(|()| Outcome::More)
@@ -147,7 +144,7 @@ async fn upgrade_step(
     context: &CallContext,
     target: FeatureLevel,
 ) -> Result<(), ErrorDetail> {
-    let records = STEP_RECORDS;
+    let records = step_records(target);
     let step = service
         .consensus
         .upgrade(UpgradeStep { target, records }, context.remaining());
