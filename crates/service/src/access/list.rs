@@ -17,6 +17,7 @@ use super::query::{self, LIMIT_DEFAULT, LIMIT_MAX, unreadable};
 use super::relatives::is_subject;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::errors;
+use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -100,17 +101,20 @@ pub(crate) async fn list_access(
     let unreported = chains.unreported().await.map_err(unreadable)?;
     let deadline = query::page_deadline(context);
     let (found, cursor) = filter.search(chains, before, limit, deadline).await?;
-    let mut records = Vec::new();
-    for (key, record) in found.into_iter().rev() {
-        let site = chains
-            .site_of(key[1])
-            .filter(|_| record.method != NAMED_AS_RELATIVE);
-        records.push(AccessEntry {
-            site: site.unwrap_or_default(),
-            ..reading.read(|view| filter.entry(view, key, record, &mut shown))?
-        });
-        tokio::task::coop::consume_budget().await;
-    }
+    let (mut records, size) = (Vec::new(), Size::Records(found.len()));
+    let describe = || -> Result<(), ErrorDetail> {
+        for (key, record) in found.into_iter().rev() {
+            let site = chains
+                .site_of(key[1])
+                .filter(|_| record.method != NAMED_AS_RELATIVE);
+            records.push(AccessEntry {
+                site: site.unwrap_or_default(),
+                ..reading.read(|view| filter.entry(view, key, record, &mut shown))?
+            });
+        }
+        Ok(())
+    };
+    service.compute(actor, size, describe).await?;
     shown.sort_unstable();
     shown.dedup();
     let response = ListAccessResponse {

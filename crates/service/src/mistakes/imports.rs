@@ -3,11 +3,14 @@
 use banyan_domain::indexes::Term;
 use banyan_domain::mistakes::has_request_outside_undo;
 use banyan_domain::units::Area;
-use banyan_domain::{FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault};
+use banyan_domain::{
+    AreaCode, FindingCode, ImportId, PersonId, VersionNumber, View as _, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::cards::given;
 use banyan_wire::v1::{self, ErrorDetail};
 
+use crate::pipeline::consistency::ReadSnapshot;
 use crate::{CallContext, Service};
 
 const PAGE_IMPORTS: usize = 20;
@@ -24,9 +27,22 @@ pub(crate) async fn list_imports(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let (units, own) = (reading.units()?, context.actor().role.area());
-    let (mut firsts, mut cursor, mut visited) = (Vec::new(), 0, 0);
     let newest = PersonId(given(request.cursor).unwrap_or(u64::MAX));
+    let read = || page(&reading, context.actor().role.area(), newest);
+    let page = service.read_apart(context, read).await?;
+    Ok(v1::ListImportsResponse {
+        as_of: Some(service.close_reading(reading)?),
+        ..page
+    })
+}
+
+fn page(
+    reading: &ReadSnapshot,
+    own: Option<AreaCode>,
+    newest: PersonId,
+) -> Result<v1::ListImportsResponse, ErrorDetail> {
+    let units = reading.units()?;
+    let (mut firsts, mut cursor, mut visited) = (Vec::new(), 0, 0);
     reading.read(|view| {
         if let Some(own) = own
             && view.has_work_index()?
@@ -53,13 +69,11 @@ pub(crate) async fn list_imports(
     let mut imports = Vec::new();
     for first in firsts {
         imports.extend(reading.read(|view| summary(view, first))?);
-        tokio::task::yield_now().await;
     }
-    let as_of = Some(service.close_reading(reading)?);
     Ok(v1::ListImportsResponse {
         imports,
         cursor,
-        as_of,
+        as_of: None,
     })
 }
 

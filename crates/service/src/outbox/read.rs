@@ -14,6 +14,7 @@ use super::viewer::{Viewer, decided_at};
 use super::{queue, require_enabled};
 use crate::pipeline::access_log::{Logged, Purpose};
 use crate::pipeline::consistency::barrier_detail;
+use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -42,11 +43,12 @@ pub(crate) async fn list_outbox(
     let (items, next) =
         queue::with(service, move |it| it.list(&states, after, limit, visible)).await?;
     let mut viewer = Viewer::new(service, context)?;
+    let size = Size::Records(items.len());
+    let show =
+        || -> Result<Vec<_>, ErrorDetail> { items.iter().map(|it| viewer.item(it)).collect() };
+    let shown = service.compute(context.actor(), size, show).await?;
     let response = v1::ListOutboxResponse {
-        items: items
-            .iter()
-            .map(|it| viewer.item(it))
-            .collect::<Result<_, _>>()?,
+        items: shown,
         next,
         status: Some(service.outbox_status(Some(context.actor()))),
     };

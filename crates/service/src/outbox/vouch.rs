@@ -30,6 +30,7 @@ use crate::pipeline::commands::submit::{
 };
 use crate::pipeline::consistency::barrier_detail;
 use crate::pipeline::errors;
+use crate::pipeline::long_work::Size;
 use crate::pipeline::trust::speaks_for;
 use crate::{Authenticated, CallContext, Deadline, KnownUnits, Service};
 
@@ -89,11 +90,14 @@ async fn decide(
         envelopes: Vec::new(),
         proposals: Vec::new(),
     };
-    let mut results = Vec::new();
-    for (item, salt) in request.items.iter().zip(service.salts(request.items.len())) {
-        results.push(batch.add(item, salt)?);
-        tokio::task::coop::consume_budget().await;
-    }
+    let items = &request.items;
+    let add_all = || -> Result<Vec<_>, ErrorDetail> {
+        let salted = items.iter().zip(service.salts(items.len()));
+        salted.map(|(item, salt)| batch.add(item, salt)).collect()
+    };
+    // After an outage many provinces deliver at once, so they share one caller's threads.
+    let size = Size::Records(items.len());
+    let results = service.long_work.run("outboxes", size, add_all).await?;
     let mut decided = batch.propose().await?.into_iter();
     Ok(results
         .into_iter()

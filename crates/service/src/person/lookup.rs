@@ -22,6 +22,7 @@ use banyan_wire::v1::{
 use super::reading::{for_citizen, for_office};
 use crate::mistakes::amendments::{Amendments, is_amendable};
 use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge_look_up, with_fields};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
@@ -159,7 +160,10 @@ pub(crate) async fn get_history(
         persons.push(newest.person);
         let after = VersionNumber(request.after_version);
         if fields == Fields::All {
-            page = reading.read(|view| history_page(view, &newest, after, limit))?;
+            let later = newest.version.get().saturating_sub(after.get());
+            let size = Size::Records(later as usize);
+            let read = || reading.read(|view| history_page(view, &newest, after, limit));
+            page = service.compute(context.actor(), size, read).await?;
         } else if after < newest.version {
             // Outside the caller's area, the history is the current version only.
             page.versions.push(with_fields(&newest, fields));

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use banyan_domain::Envelope;
 use tokio::sync::Semaphore;
 use tokio::task::{block_in_place, yield_now};
 
@@ -34,6 +35,11 @@ pub enum Size {
 }
 
 impl Size {
+    /// The size of judging these commands.
+    pub(crate) fn of_commands<'a>(envelopes: impl IntoIterator<Item = &'a Envelope>) -> Self {
+        Self::Records(envelopes.into_iter().map(|it| it.command.weight()).sum())
+    }
+
     const fn is_small(self) -> bool {
         match self {
             Self::Records(count) => count <= SMALL_RECORDS_MAX,

@@ -8,6 +8,7 @@ use banyan_domain::units::{Area, NamedPlace};
 use banyan_domain::values::Fault;
 use banyan_domain::values::limits::{GET_UNITS_MAX, REFORMS_PAGE_MAX};
 use banyan_domain::{AreaCode, CalendarDate, Place, ReformNumber, UnitName, UnitsOn, fold};
+use banyan_storage::ReadView;
 use banyan_wire::command::reform_to_wire;
 use banyan_wire::person::{date_from_wire, place_from_wire, provenance_to_wire};
 use banyan_wire::v1::{
@@ -15,6 +16,7 @@ use banyan_wire::v1::{
     ListReformsResponse, PlaceUnits, Unit, WrittenPlace,
 };
 
+use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::ResponseBudget;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -79,11 +81,15 @@ pub(crate) async fn get_units(
             units.extend(parts.into_iter().filter_map(|part| told(list, part)));
         }
     }
+    let actor = context.actor();
     if let Some(name) = name {
-        units.extend(named(list, name.as_str()));
+        let search = || named(list, name.as_str());
+        let found = service.compute(actor, Size::Large, search).await;
+        units.extend(found);
     }
-    let places = places.into_iter().flatten();
-    let places = places.map(|written| written.told(list)).collect();
+    let size = Size::Records(places.len());
+    let resolve = || Vec::from_iter(places.iter().flatten().map(|it| it.told(list)));
+    let places = service.compute(actor, size, resolve).await;
     Ok(GetUnitsResponse {
         units,
         places,
@@ -104,7 +110,7 @@ pub(crate) async fn list_reforms(
         .await?;
     let (mut reforms, mut more, mut room) = (Vec::new(), false, ResponseBudget::default());
     let first = ReformNumber(request.after.saturating_add(1));
-    reading.read(|view| {
+    let visit = |view: &ReadView| {
         view.visit_reforms(first, |record| {
             let reform = DecidedReform {
                 number: record.number.0,
@@ -121,7 +127,8 @@ pub(crate) async fn list_reforms(
             }
             Ok(!more)
         })
-    })?;
+    };
+    service.read_apart(context, || reading.read(visit)).await?;
     Ok(ListReformsResponse {
         reforms,
         more,

@@ -151,6 +151,16 @@ impl Batch {
         self.answers.push(Some(answer));
     }
 
+    /// Keeps a place for an answer that [`Self::answer_at`] must give before the outcomes come.
+    pub(super) fn reserve(&mut self) -> usize {
+        self.answers.push(None);
+        self.answers.len() - 1
+    }
+
+    pub(super) fn answer_at(&mut self, at: usize, answer: Answer) {
+        self.answers[at] = Some(answer);
+    }
+
     pub fn propose(&mut self, envelope: Authorised<Envelope>) {
         self.answers.push(None);
         self.proposed.push(envelope);

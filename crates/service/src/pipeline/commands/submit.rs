@@ -33,6 +33,7 @@ use crate::cluster::upgrade::{check_enabled, require_level};
 use crate::person::lists;
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
+use crate::pipeline::long_work::Size;
 use crate::pipeline::operation::released_by;
 use crate::pipeline::routing::is_transient;
 use crate::sharing::feed::listings::require_period;
@@ -106,14 +107,17 @@ pub(crate) async fn submit_batch(
         return Box::pin(lists::submit(service, context, request)).await;
     }
     let mut batch = Batch::default();
-    let (mut dry, mut subjects) = (None, Vec::new());
-    // Persons whose records dry runs have looked at.
-    let (mut seen, mut strangers, mut sent) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut dry, mut sent) = (Vec::new(), Vec::new());
     let actor = service.recorded_actor(context)?;
     let salts = service.salts(submissions.len());
     let units = service.units()?;
-    let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
-    for (prepared, submission) in prepared.zip(submissions) {
+    let parse = || {
+        let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
+        Vec::from_iter(prepared)
+    };
+    let size = Size::Records(submissions.len());
+    let prepared = service.compute(&actor, size, parse).await;
+    for (prepared, submission) in prepared.into_iter().zip(submissions) {
         let text = match &prepared {
             Ok(it) => require_acceptable(service, it.envelope.get()).await,
             Err(_) => Ok(()),
@@ -125,17 +129,7 @@ pub(crate) async fn submit_batch(
         }
         match text.and(prepared) {
             Err(detail) => batch.answer(Answer::Error(detail)),
-            Ok(prepared) if prepared.dry_run => {
-                let view = match &mut dry {
-                    Some(view) => view,
-                    none => none.insert(service.view()?),
-                };
-                let judged = judge(service, view, prepared.envelope.get(), false)?;
-                seen.extend(judged.persons);
-                strangers.extend(judged.strangers);
-                subjects.extend(judged.subjects);
-                batch.answer(Answer::Outcome(judged.outcome));
-            }
+            Ok(prepared) if prepared.dry_run => dry.push((batch.reserve(), prepared.envelope)),
             Ok(prepared) => match require_images(service, context, prepared.envelope.get()).await {
                 Ok(()) => {
                     batch.propose(prepared.envelope);
@@ -147,10 +141,10 @@ pub(crate) async fn submit_batch(
         }
     }
     // Before anything is proposed: what fails here must not hide what became of the commands.
-    let as_of = dry.as_ref().map(|view| service.as_of(view)).transpose()?;
-    if let Some(as_of) = &as_of {
-        record_dry_run(service, context, seen, strangers, subjects, as_of).await?;
-    }
+    let as_of = match dry.is_empty() {
+        true => None,
+        false => Some(Box::pin(answer_dry_runs(service, context, &dry, &mut batch)).await?),
+    };
     let outcomes = propose(service, context, std::mem::take(&mut batch.proposed)).await?;
     // The commands have taken effect, so a failure here must not hide their outcomes.
     let _ = record_duplicates(service, context, &outcomes).await;
@@ -161,6 +155,32 @@ pub(crate) async fn submit_batch(
         })),
         as_of,
     })
+}
+
+/// Judges and logs a batch's dry runs on one state, and puts each answer in its reserved place.
+async fn answer_dry_runs(
+    service: &Service,
+    context: &CallContext,
+    dry: &[(usize, Authorised<Envelope>)],
+    batch: &mut Batch,
+) -> Result<AsOf, ErrorDetail> {
+    let view = service.view()?;
+    let (mut seen, mut strangers, mut subjects) = (Vec::new(), Vec::new(), Vec::new());
+    let size = Size::of_commands(dry.iter().map(|(_, envelope)| envelope.get()));
+    let judge_all = || -> Result<(), ErrorDetail> {
+        for (at, envelope) in dry {
+            let judged = judge(service, &view, envelope.get(), false)?;
+            seen.extend(judged.persons);
+            strangers.extend(judged.strangers);
+            subjects.extend(judged.subjects);
+            batch.answer_at(*at, Answer::Outcome(judged.outcome));
+        }
+        Ok(())
+    };
+    service.compute(context.actor(), size, judge_all).await?;
+    let as_of = service.as_of(&view)?;
+    record_dry_run(service, context, seen, strangers, subjects, &as_of).await?;
+    Ok(as_of)
 }
 
 /// The probable duplicates of a person who was just registered, with their access record.
@@ -354,10 +374,11 @@ pub(crate) async fn propose(
     let area = area
         .map(|area| Ok::<_, ErrorDetail>((service.units()?.list().province_around(area), area)));
     let area = area.transpose()?;
+    let size = Size::of_commands(&envelopes);
     let mut strangers = vec![Vec::new(); envelopes.len()];
     if context.actor().role.area().is_some() {
         let mut subjects = Vec::new();
-        service.read_local(|view| {
+        let check = |view: &ReadView| -> Result<(), ViewFault> {
             let place = next_place(service, view)?;
             for (found, envelope) in strangers.iter_mut().zip(&envelopes) {
                 *found = strangers::of(view, &place, envelope)?;
@@ -366,13 +387,16 @@ pub(crate) async fn propose(
                 }
             }
             Ok(())
-        })?;
+        };
+        let check = || service.read_local(check);
+        service.compute(context.actor(), size, check).await?;
         record_check(service, context, strangers.concat(), subjects).await?;
     }
     let taken = match area {
         Some(area) if envelopes.iter().any(|it| is_charged(&it.command)) => {
             Box::pin(service.recount_registrations(context.remaining())).await?;
-            take_numbers(service, area, &envelopes, context.remaining())?
+            let take = || take_numbers(service, area, &envelopes, context.remaining());
+            service.compute(context.actor(), size, take).await?
         }
         _ => Vec::new(),
     };

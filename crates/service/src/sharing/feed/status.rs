@@ -8,6 +8,7 @@ use banyan_wire::v1::{self, ErrorDetail};
 use super::cursor::{self, Position};
 use super::owner::lapse;
 use super::update::open_at_leader;
+use crate::pipeline::long_work::Size;
 use crate::{CallContext, Service};
 
 pub(crate) async fn list_subscriptions(
@@ -16,18 +17,22 @@ pub(crate) async fn list_subscriptions(
     _: &v1::ListSubscriptionsRequest,
 ) -> Result<v1::ListSubscriptionsResponse, ErrorDetail> {
     let sees_all = matches!(context.actor().role, Role::Centre | Role::Auditor);
-    open_at_leader(service, context).await?.read(|view| {
-        let all = view.subscriptions()?;
-        let visible = all
-            .iter()
-            .filter(|it| sees_all || it.name().organisation == context.organisation());
-        Ok(v1::ListSubscriptionsResponse {
-            subscriptions: visible
-                .map(|it| describe(service, view, it))
-                .collect::<Result<_, _>>()?,
-            topics: view.topics(context.organisation())?,
+    let reading = open_at_leader(service, context).await?;
+    let mut visible = reading.read(|view| view.subscriptions())?;
+    visible.retain(|it| sees_all || it.name().organisation == context.organisation());
+    let size = Size::Records(visible.len());
+    let list = || {
+        reading.read(|view| {
+            Ok(v1::ListSubscriptionsResponse {
+                subscriptions: visible
+                    .iter()
+                    .map(|it| describe(service, view, it))
+                    .collect::<Result<_, _>>()?,
+                topics: view.topics(context.organisation())?,
+            })
         })
-    })
+    };
+    service.compute(context.actor(), size, list).await
 }
 
 /// The parked events that the subscription's progress has passed.
