@@ -24,6 +24,7 @@ mod localities;
 mod merged_reversals;
 mod moves;
 mod name_index;
+mod namesakes;
 mod national_merger;
 mod outbox;
 mod parsers;

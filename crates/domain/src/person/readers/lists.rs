@@ -10,6 +10,7 @@
 mod age;
 mod content;
 mod likeness;
+mod namesakes;
 mod overlay;
 
 use std::cell::RefCell;
@@ -25,6 +26,7 @@ use crate::{
     PersonField, PersonId, PersonName, PersonVersion, Reason, RegisterPerson, UnitsOn,
     VersionNumber, View, ViewFault, WardCode,
 };
+use namesakes::CommonNames;
 use overlay::Overlay;
 
 /// Starts the number that the reader gives to a household which has none.
@@ -204,6 +206,7 @@ pub struct Classifier<'a, C> {
     has_indexes: bool,
     /// The codes that each ward's land has had.
     former_wards: RefCell<BTreeMap<AreaCode, Vec<WardCode>>>,
+    common_names: RefCell<CommonNames>,
 }
 
 /// A row, with its places read by its date.
@@ -296,6 +299,7 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             today,
             has_indexes: Feature::TermIndex.is_on(view.features()?),
             former_wards: RefCell::default(),
+            common_names: RefCell::default(),
         })
     }
 

@@ -81,9 +81,17 @@ fn is_namesake_at_home(stored: &PersonData, row: &PersonData) -> bool {
         stored.mother.as_ref().zip(row.mother.as_ref()),
     ];
     let mobile = &stored.contact.mobile;
-    stored.name.folded() == row.name.folded()
-        && (pairs.into_iter().flatten().any(|it| !is_other_relative(it))
-            || mobile.is_some() && *mobile == row.contact.mobile)
+    (pairs.into_iter().flatten().any(|it| !is_other_relative(it))
+        || mobile.is_some() && *mobile == row.contact.mobile)
+        && stored.name.folded() == row.name.folded()
+}
+
+/// Whether a record could be a row's person, mistyped. `has_position`: it was registered from the
+/// row's position in a list.
+pub(super) fn is_like(stored: &PersonData, row: &PersonData, has_position: bool) -> bool {
+    is_similar(stored, row)
+        || is_namesake_at_home(stored, row)
+        || has_position && stored.name.folded() == row.name.folded()
 }
 
 fn home(data: &PersonData) -> Place {
@@ -127,7 +135,7 @@ impl<C: RowContext> Classifier<'_, C> {
             hints.push(holder.newest.person);
         }
         let is_thorough = row.is_numbered_by_position;
-        hints.extend(self.namesakes(&row.sent.head, data, is_thorough)?);
+        hints.extend(self.namesakes(row, data, is_thorough)?);
         let mut records = Vec::new();
         for record in self.records(row, hints)? {
             if record.is_from_run(row) {
@@ -147,6 +155,7 @@ impl<C: RowContext> Classifier<'_, C> {
         }
     }
 
+    /// A record that fits must also pass `Bearer::may_concern`, or a common name hides it.
     fn fit(&self, row: &Row<'_>, record: &Record) -> Fit {
         let (data, is_listed) = (&*row.form.data, row.is_numbered_by_position);
         let (is_precise, has_pin) = (has_day(data.birth_date), row.form.number.issued().is_some());
@@ -165,10 +174,7 @@ impl<C: RowContext> Classifier<'_, C> {
             let has_position =
                 record.first.provenance.document.number == row.sent.head.document.number;
             let resembles = |it: &PersonVersion| {
-                !has_other_parents(&it.data, data)
-                    && (is_similar(&it.data, data)
-                        || is_namesake_at_home(&it.data, data)
-                        || has_position && it.data.name.folded() == data.name.folded())
+                !has_other_parents(&it.data, data) && is_like(&it.data, data, has_position)
             };
             // The office's address for the person has changed, or is now read differently.
             let is_misread = |it: &PersonData| {
@@ -372,7 +378,7 @@ impl<C: RowContext> Classifier<'_, C> {
     /// `is_thorough`, also those under the ward's former codes, and those with a typing error.
     fn namesakes(
         &self,
-        list: &CommandHead,
+        row: &Row<'_>,
         data: &PersonData,
         is_thorough: bool,
     ) -> Result<Vec<PersonId>, ViewFault> {
@@ -383,7 +389,7 @@ impl<C: RowContext> Classifier<'_, C> {
         if !is_thorough {
             return Ok(persons);
         }
-        let home = home(data);
+        let (home, list) = (home(data), &row.sent.head);
         let (name, born) = (&data.name, Some(data.birth_date));
         let by_row = |ward, persons: &mut Vec<PersonId>| {
             let terms = rows::of_row(&list.office, &list.document, data, ward);
@@ -400,7 +406,7 @@ impl<C: RowContext> Classifier<'_, C> {
             persons.extend(self.context.search(name, born, area)?);
             // Without a ward, no term leads to a form whose birth date has been corrected.
             if home.ward.is_none() {
-                persons.extend(self.context.search(name, None, area)?);
+                persons.extend(self.by_name(row, data, area)?);
             }
         }
         let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() else {
@@ -414,7 +420,7 @@ impl<C: RowContext> Classifier<'_, C> {
             self.by_term(&Term::of_resident(data, *code), &mut persons)?;
             by_row(Some(*code), &mut persons)?;
         }
-        persons.extend(self.context.search(name, None, ward)?);
+        persons.extend(self.by_name(row, data, ward)?);
         if let Ok(given) = PersonName::new("", "", name.given()) {
             persons.extend(self.context.search(&given, born, ward)?);
         }
@@ -508,7 +514,7 @@ impl<C: RowContext> Classifier<'_, C> {
                 data.nationalities.clone(),
             )
         };
-        let mut records = self.records(row, self.namesakes(&row.sent.head, &head, true)?)?;
+        let mut records = self.records(row, self.namesakes(row, &head, true)?)?;
         records.retain(|it| it.is_readable && !it.newest.is_closed() && !it.is_from_run(row));
         let is_in_doubt = !row.terms.is_distinct
             && (records.iter().flat_map(|it| &it.versions))

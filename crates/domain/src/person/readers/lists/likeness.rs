@@ -57,17 +57,20 @@ pub(super) fn is_identical(stored: &PersonData, row: &PersonData) -> bool {
 /// Whether one typing error could turn the stored name, birth date and sex into the row's.
 pub(super) fn is_similar(stored: &PersonData, row: &PersonData) -> bool {
     let (old, new) = (&stored.name, &row.name);
-    let is_same_date = stored.birth_date == row.birth_date;
+    if stored.birth_date != row.birth_date {
+        return is_same_sex(stored, row)
+            && is_near(stored.birth_date, row.birth_date)
+            && old.folded() == new.folded();
+    }
     if old.folded() == new.folded() {
-        return is_same_date
-            || is_same_sex(stored, row) && is_near(stored.birth_date, row.birth_date);
+        return true;
     }
     let is_same_middle = fold(old.middle()) == fold(new.middle());
     let is_mistyped = match fold(old.given()) == fold(new.given()) {
         true if has_day(row.birth_date) => is_same_family(old, new) || is_same_middle,
         _ => is_one_edit(&old.folded(), &new.folded()),
     };
-    is_same_date && is_same_sex(stored, row) && is_mistyped
+    is_same_sex(stored, row) && is_mistyped
 }
 
 fn is_near(one: BirthDate, other: BirthDate) -> bool {
