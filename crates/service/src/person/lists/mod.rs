@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::person::RowTerms;
-use banyan_domain::{Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp};
+use banyan_domain::{
+    Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::batch_answer::Answer;
@@ -21,12 +23,13 @@ use crate::pipeline::commands::submit::{
     judge, outcome_with_token, propose, record_dry_run, record_duplicates,
 };
 use crate::pipeline::errors;
+use crate::pipeline::long_work::Size;
 use crate::{CallContext, Service};
 use plan::{Planner, Step};
 
 /// A correction can change a relative's record, whose own row must then be planned again.
 const ROUNDS_MAX: usize = 8;
-/// Rows planned before other calls get the thread.
+/// Rows planned before other long work gets the thread. They share the bearers of common names.
 const ROWS_AT_ONCE: usize = 100;
 /// How long a dry run waits for the latest state before it uses this node's copy.
 const DRY_RUN_WAIT: Duration = Duration::from_secs(2);
@@ -87,7 +90,10 @@ pub(crate) async fn submit(
         strangers: Vec::new(),
         subjects: Vec::new(),
     };
-    let rows = run.parse(parse_import(&request.import_id)?);
+    let import = parse_import(&request.import_id)?;
+    let size = Size::Records(submissions.len());
+    let parse = || run.parse(import);
+    let rows = service.compute(context.actor(), size, parse).await;
     let as_of = match is_dry {
         true => Some(run.preview(rows).await?),
         false => run.enter(rows).await.map(|()| None)?,
@@ -132,34 +138,33 @@ impl Run<'_> {
     }
 
     async fn preview(&mut self, rows: Vec<Open>) -> Result<v1::AsOf, ErrorDetail> {
-        let service = self.service;
+        let (service, context) = (self.service, self.context);
         if !service.is_cut_off() {
             // Without a leader, the answer's `as_of` says how old the copy is.
-            drop(
-                service
-                    .open_latest(&self.context.within(DRY_RUN_WAIT))
-                    .await,
-            );
+            drop(service.open_latest(&context.within(DRY_RUN_WAIT)).await);
         }
         let view = service.view()?;
-        for Planned {
-            row,
-            envelope,
-            report,
-        } in self.plan(&view, rows).await?
-        {
-            let judged = judge(service, &view, envelope.get(), report.change.is_some())?;
-            self.seen.extend(judged.persons);
-            self.strangers.extend(judged.strangers);
-            self.subjects.extend(judged.subjects);
-            let mut outcome = judged.outcome;
-            if let Some(v1::outcome::Result::Accepted(accepted)) = &mut outcome.result {
-                accepted.effects.take_if(|it| !goes_further(it));
-            }
-            outcome.row = Some(report);
-            self.answers[row.at] = Some(Answer::Outcome(outcome));
-        }
+        let planned = self.plan(&view, rows).await?;
+        let size = Size::of_commands(planned.iter().map(|it| it.envelope.get()));
+        let judge_all = || planned.into_iter().try_for_each(|it| self.judge(&view, it));
+        service.compute(context.actor(), size, judge_all).await?;
         self.log(&view).await
+    }
+
+    /// Answers a row with the dry run of its command.
+    fn judge(&mut self, view: &ReadView, planned: Planned) -> Result<(), ErrorDetail> {
+        let in_full = planned.report.change.is_some();
+        let judged = judge(self.service, view, planned.envelope.get(), in_full)?;
+        self.seen.extend(judged.persons);
+        self.strangers.extend(judged.strangers);
+        self.subjects.extend(judged.subjects);
+        let mut outcome = judged.outcome;
+        if let Some(v1::outcome::Result::Accepted(accepted)) = &mut outcome.result {
+            accepted.effects.take_if(|it| !goes_further(it));
+        }
+        outcome.row = Some(planned.report);
+        self.answers[planned.row.at] = Some(Answer::Outcome(outcome));
+        Ok(())
     }
 
     async fn enter(&mut self, mut rows: Vec<Open>) -> Result<(), ErrorDetail> {
@@ -217,28 +222,33 @@ impl Run<'_> {
         view: &Arc<ReadView>,
         rows: Vec<Open>,
     ) -> Result<Vec<Planned>, ErrorDetail> {
-        let service = self.service;
+        let (service, actor) = (self.service, self.context.actor());
         let unread = |fault| errors::view_detail(&service.stores.fault(), fault);
         let today = CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms()));
         let mut planned = Vec::with_capacity(rows.len());
         let mut rows = rows.into_iter();
         while rows.len() > 0 {
-            tokio::task::yield_now().await;
-            let mut planner = Planner::new(view, &self.actor, today).map_err(unread)?;
-            for row in rows.by_ref().take(ROWS_AT_ONCE) {
-                match planner.plan(&row.sent, &row.terms).map_err(unread)? {
-                    Step::Submit(envelope, report) => planned.push(Planned {
-                        row,
-                        envelope: *envelope,
-                        report,
-                    }),
-                    Step::Answer(answer) => self.answers[row.at] = Some(answer),
+            let plan_some = || -> Result<(), ViewFault> {
+                let mut planner = Planner::new(view, &self.actor, today)?;
+                for row in rows.by_ref().take(ROWS_AT_ONCE) {
+                    match planner.plan(&row.sent, &row.terms)? {
+                        Step::Submit(envelope, report) => planned.push(Planned {
+                            row,
+                            envelope: *envelope,
+                            report,
+                        }),
+                        Step::Answer(answer) => self.answers[row.at] = Some(answer),
+                    }
                 }
-            }
-            self.subjects
-                .extend(planner.seen.iter().chain(&planner.strangers));
-            self.seen.append(&mut planner.seen);
-            self.strangers.append(&mut planner.strangers);
+                self.subjects
+                    .extend(planner.seen.iter().chain(&planner.strangers));
+                self.seen.append(&mut planner.seen);
+                self.strangers.append(&mut planner.strangers);
+                Ok(())
+            };
+            // Even one row can have hundreds of namesakes.
+            let result = service.compute(actor, Size::Large, plan_some).await;
+            result.map_err(unread)?;
         }
         Ok(planned)
     }
