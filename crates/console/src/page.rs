@@ -19,6 +19,7 @@ use banyan_service::access::AsRelatives;
 use banyan_service::pipeline::CONSOLE_PURPOSE;
 use banyan_service::pipeline::admission::Arrival;
 use banyan_service::pipeline::erased::Erased;
+use banyan_service::pipeline::long_work::Size;
 use banyan_service::pipeline::operation::{Effect, Operation, Row};
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::errors::Code;
@@ -164,6 +165,11 @@ impl Page {
             let admitted = gate.admit(row, caller, Some(timeout), Arrival::Direct)?;
             admitted.run(execute).await.0
         })
+    }
+
+    /// Renders or computes something, off the request threads unless it is small.
+    pub(crate) async fn compute<T>(&self, size: Size, work: impl FnOnce() -> T) -> T {
+        self.service().compute(self.actor(), size, work).await
     }
 
     /// The purpose in the access records of console reads.

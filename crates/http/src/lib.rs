@@ -22,6 +22,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::{Actor, Role};
 use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
+use banyan_service::pipeline::long_work::Size;
 use banyan_service::pipeline::operation::Operation;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
@@ -109,7 +110,9 @@ impl Api {
         request: Request,
     ) -> Result<Response, ErrorDetail> {
         let row = (route.row)();
-        let admitted = self.gate.admit(row, caller, None, Arrival::Unread)?;
+        let admitted = self
+            .gate
+            .admit(row, Arc::clone(&caller), None, Arrival::Unread)?;
         let serving = admitted.run(|context| async move {
             let call = read(&self.service, context.actor(), route, request).await?;
             let _counted = row.is_single_write().then(|| self.gate.writes.count());
@@ -118,7 +121,9 @@ impl Api {
         });
         let (result, _permits) = serving.await;
         let (sent, answer) = result?;
-        let (status, bytes) = routes::render(answer, &sent)?;
+        let size = Size::Bytes(answer.encoded_size());
+        let render = || routes::render(answer, &sent);
+        let (status, bytes) = self.service.compute(&caller.actor, size, render).await?;
         Ok((status, json(Bytes::from_owner(Unsent { bytes, _permits }))).into_response())
     }
 }
@@ -169,7 +174,10 @@ async fn read(
     let body = service
         .bodies()
         .read(&actor.principal, body, bytes_max, BODY_TIMEOUT);
-    let mut call = (route.parse)(&body.await?)?;
+    let body = body.await?;
+    let size = Size::Bytes(body.len());
+    let parse = move || (route.parse)(&body);
+    let mut call = service.compute(actor, size, parse).await?;
     if let Call::Submit(submit) = &mut call {
         let key =
             uuid::Uuid::parse_str(header_text(&head.headers, "idempotency-key").trim_matches('"'));

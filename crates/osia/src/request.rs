@@ -7,6 +7,7 @@ use banyan_domain::Actor;
 use banyan_io::expansion;
 use banyan_service::pipeline::admission::Gate;
 use banyan_service::pipeline::bodies::Reservation;
+use banyan_service::pipeline::long_work::Size;
 use banyan_service::pipeline::operation::Operation;
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::v1::{self, consistency::Level};
@@ -129,11 +130,21 @@ impl Request {
                 v1::ErrorDetail::new(banyan_wire::errors::Code::MessageTooLarge, text).into(),
             );
         }
-        self.large_json()
+        self.parse_body()
     }
 
     /// For bodies with images.
-    pub(crate) fn large_json<T: DeserializeOwned>(&self) -> Result<T> {
+    pub(crate) async fn large_json<T: DeserializeOwned>(&self) -> Result<T> {
+        self.over_body(|| self.parse_body()).await
+    }
+
+    /// Runs work whose cost follows the size of the body.
+    pub(crate) async fn over_body<T>(&self, work: impl FnOnce() -> T) -> T {
+        let size = Size::Bytes(self.body.len());
+        self.service.compute(self.actor(), size, work).await
+    }
+
+    fn parse_body<T: DeserializeOwned>(&self) -> Result<T> {
         serde_json::from_slice(&self.body).map_err(|error| {
             // Most of serde's messages begin by quoting the input, which may be personal.
             let text = error.to_string();

@@ -176,7 +176,8 @@ async fn serve(mut request: Request, body: Body) -> Reply {
         request.required("transactionId")?;
     }
     request.check_headers()?;
-    request.reserve("body", &request.body)?;
+    let reserve = || request.reserve("body", &request.body);
+    request.over_body(reserve).await?;
     let mut response = (request.route.handler)(&request).await?;
     if let Some(Ok(uin)) = request.current_uin.get().map(HeaderValue::try_from) {
         response.headers_mut().insert("banyan-replaced-by", uin);

@@ -71,7 +71,12 @@ async fn verify(request: &Request) -> Reply {
             "proofs are not issued",
         ));
     }
-    let matched = if request.large_json::<Members>()?.biometric_data.is_some() {
+    let has_prints = request
+        .large_json::<Members>()
+        .await?
+        .biometric_data
+        .is_some();
+    let matched = if has_prints {
         verify_prints(request).await?
     } else {
         let expressions = Expression::equalities(request.json::<AttributeSet>()?.biographic_data)?;
@@ -95,7 +100,7 @@ async fn verify(request: &Request) -> Reply {
 }
 
 async fn verify_prints(request: &Request) -> Result<bool> {
-    let images = probe(&request.large_json::<Prints>()?.biometric_data)?;
+    let images = probe(&request.large_json::<Prints>().await?.biometric_data)?;
     let purpose = request.granted_purpose().await?.id;
     let v1::QueryPersonRequest {
         purpose,
@@ -121,7 +126,7 @@ async fn verify_prints(request: &Request) -> Result<bool> {
 
 /// OSIA has no operation for the second officer, who approves through another API.
 async fn identify(request: &Request) -> Reply {
-    let search: Search = request.large_json()?;
+    let search: Search = request.large_json().await?;
     let case = request
         .header("banyan-case")
         .ok_or_else(|| Error::invalid("Banyan-Case", "must be given"))?;

@@ -101,6 +101,13 @@ impl Method {
 }
 
 impl Answer {
+    /// The length of this field in an encoded `CallAnswer`.
+    #[inline(never)]
+    #[must_use]
+    pub fn encoded_size(&self) -> usize {
+        self.encoded_len()
+    }
+
     /// Encodes this field of a `CallAnswer`, and leaves room for `spare` more bytes.
     #[inline(never)]
     #[must_use]

@@ -8,6 +8,7 @@ use axum::http::header;
 use axum::response::IntoResponse as _;
 use banyan_domain::statistics::FIRST_YEAR;
 use banyan_domain::values::Fault;
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::json::statistics::{Figures, Statistics};
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
@@ -79,6 +80,13 @@ pub(super) async fn show(
     } else {
         total.name.clone()
     };
+    let (code, name) =
+        (response.parents.first()).map_or((&total.unit, &total.name), |it| (&it.unit, &it.name));
+    let draw = || match is_country {
+        true => map.shaded(&page, &selection),
+        false => map.locator(&page, code, name),
+    };
+    let drawn = page.compute(Size::Large, draw).await;
     let body = html! {
         @if !is_country {
             nav.map-trail aria-label=(page.t("map.trail")) {
@@ -100,12 +108,10 @@ pub(super) async fn show(
             section.card {
                 @if is_country {
                     h2 { (selection.indicator.title(&page, *year)) }
-                    (map.shaded(&page, &selection))
                 } @else {
-                    @let (code, name) = response.parents.first().map_or((&total.unit, &total.name), |it| (&it.unit, &it.name));
                     h2 { (page.tf("map.location", &[name])) }
-                    (map.locator(&page, code, name))
                 }
+                (drawn)
             }
             section.card {
                 @if let Some(trend) = trend { (trend) } @else {

@@ -1,6 +1,7 @@
 //! Compares the residents of a unit with each other, and lists probable duplicates.
 
 use banyan_reports::duplicates::{self, Level, Pair, Records, Status, add_page};
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
@@ -106,11 +107,9 @@ async fn search(page: &Page, input: &Input) -> Result<Output, ErrorDetail> {
     let is_partial = !found.skipped.is_empty() || histories.unread > 0;
     if let Some(format) = download::format(input) {
         download::check_size(page, found.pairs.len())?;
-        let rows = found
-            .pairs
-            .iter()
-            .map(|it| cells(page, &records, it))
-            .collect();
+        let size = Size::Records(found.pairs.len());
+        let describe = || Vec::from_iter(found.pairs.iter().map(|it| cells(page, &records, it)));
+        let rows = page.compute(size, describe).await;
         let name = format!(
             "duplicate-pairs-{}{}",
             if is_partial { "partial-" } else { "" },

@@ -4,6 +4,7 @@ use axum::extract::Path;
 use banyan_domain::AreaCode;
 use banyan_reports::{Export, Format, Households};
 use banyan_service::pipeline::erased::spawn_blocking;
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, ScanPersonsRequest};
 use maud::html;
@@ -217,9 +218,14 @@ impl List {
                 )
             }
         };
-        if self.0 == "residents" {
-            rows.sort();
-        }
+        let size = Size::Records(rows.len());
+        let render = || {
+            if self.0 == "residents" {
+                rows.sort();
+            }
+            columns::table(page, self.3, &rows, seen)
+        };
+        let table = page.compute(size, render).await;
         let last = seen + rows.len();
         let total = total.or(cursor.is_empty().then_some(last as u64));
         let period = person::period(
@@ -250,7 +256,7 @@ impl List {
                 p id="range" {
                     @if let Some(total) = total { (page.tf("report.range_of", &[&range, &page.number(total)])) } @else { (page.tf("report.range", &[&range])) }
                 }
-                (columns::table(page, self.3, &rows, seen))
+                (table)
             }
             (filter::next_page(page, input, "report.next", &cursor, last))
         }))
@@ -268,17 +274,21 @@ impl List {
                 households.learn(page, person, request).await?;
             }
         }
-        let rows = found.persons.iter().enumerate().filter_map(|(at, person)| {
-            let entry = Entry {
-                person,
-                data: person.data.as_ref()?,
-                missing: found.missing.get(at).map_or(&[], |it| &it.items),
-                stay: found.short_stays.get(at),
-                households: &households,
-            };
-            Some(entry.row(page, self.3))
-        });
-        Ok(rows.collect())
+        let describe = || {
+            let rows = found.persons.iter().enumerate().filter_map(|(at, person)| {
+                let entry = Entry {
+                    person,
+                    data: person.data.as_ref()?,
+                    missing: found.missing.get(at).map_or(&[], |it| &it.items),
+                    stay: found.short_stays.get(at),
+                    households: &households,
+                };
+                Some(entry.row(page, self.3))
+            });
+            Vec::from_iter(rows)
+        };
+        let size = Size::Records(found.persons.len());
+        Ok(page.compute(size, describe).await)
     }
 
     async fn all(

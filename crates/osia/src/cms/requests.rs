@@ -35,7 +35,7 @@ struct Application {
 
 impl Application {
     async fn parse(request: &Request) -> Result<Self> {
-        let mut body: Value = request.large_json()?;
+        let mut body: Value = request.large_json().await?;
         only(
             "body",
             &body,
@@ -74,7 +74,8 @@ impl Application {
             .and_then(|data| data.birth_date)
             .and_then(|born| BirthDate::from_parts(born.year, born.month, born.day).ok())
             .is_some_and(|born| is_small_child(born, today));
-        let images = Images::parse(&items.unwrap_or_default(), is_child)?;
+        let decode = || Images::parse(&items.unwrap_or_default(), is_child);
+        let images = request.over_body(decode).await?;
         let recorded = attributes::of(&person);
         let claimed = body["biographicData"].as_object();
         if !claimed.is_some_and(|it| {

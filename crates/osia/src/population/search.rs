@@ -3,6 +3,7 @@
 use axum::http::header;
 use axum::response::IntoResponse as _;
 use banyan_domain::AreaCode;
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1;
 use serde::Serialize;
 
@@ -82,14 +83,19 @@ pub(super) async fn gallery(request: &Request) -> Reply {
     let mut entries = Vec::new();
     loop {
         let page = request.call(scan).await?;
-        for record in &page.persons {
-            if let Some(person_id) = request.alias(record.person_id)? {
-                entries.push(Entry {
-                    person_id,
-                    identity_id: Some(reference_id(request, record)?),
-                });
+        let add = || -> Result<()> {
+            for record in &page.persons {
+                if let Some(person_id) = request.alias(record.person_id)? {
+                    entries.push(Entry {
+                        person_id,
+                        identity_id: Some(reference_id(request, record)?),
+                    });
+                }
             }
-        }
+            Ok(())
+        };
+        let size = Size::Records(page.persons.len());
+        request.service.compute(request.actor(), size, add).await?;
         if page.cursor.is_empty() || entries.len() >= offset + limit {
             request.service.abandon_scan(page.cursor);
             break;
