@@ -16,6 +16,7 @@ use crate::engine::ENTRY_WEIGHT_MAX;
 use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::Reads;
 use crate::engine::rules::work::Work;
 use crate::engine::rules::{ApplyContext, audit, outcome};
 use crate::indexes::Term;
@@ -175,7 +176,8 @@ fn migrate_families(
                 |it| completion_reason(it.person),
             );
             let envelope = envelope(&record, time, features, &reason)?;
-            let work = &work(&view, &envelope, position, features)?;
+            let reads = Reads::default();
+            let work = &work(&view, &reads, &envelope, position, features)?;
             let change = match merge.zip(closed) {
                 Some((link, closed)) => merged_fields::complete(
                     work,
@@ -225,7 +227,8 @@ fn repair_families(
             continue;
         };
         let envelope = envelope(&record, time, features, repair.reason())?;
-        let work = &work(&view, &envelope, position, features)?;
+        let reads = Reads::default();
+        let work = &work(&view, &reads, &envelope, position, features)?;
         let change = match repair {
             Repair::FamilyDerived => families::repair(work, person)?,
             _ => families::restore(work, person, repair)?,
@@ -250,7 +253,14 @@ pub fn has_drifted(view: &dyn View, record: &PersonVersion) -> Result<bool, View
         return Ok(false);
     }
     let envelope = envelope(record, record.provenance.time, features, DERIVED)?;
-    let work = &work(view, &envelope, record.provenance.position, features)?;
+    let reads = Reads::default();
+    let work = &work(
+        view,
+        &reads,
+        &envelope,
+        record.provenance.position,
+        features,
+    )?;
     let change = families::repair(work, record.person)?;
     if change
         .records
@@ -298,6 +308,7 @@ fn migrated(
 
 fn work<'a>(
     view: &'a dyn View,
+    reads: &'a Reads,
     envelope: &'a Envelope,
     position: Position,
     features: Features,
@@ -307,6 +318,7 @@ fn work<'a>(
     let units = view.units()?.on(CalendarDate::in_viet_nam(time));
     Ok(Work {
         view,
+        reads,
         envelope,
         sent: envelope,
         position,
@@ -399,7 +411,8 @@ fn correct_places(
         return Ok(Vec::new());
     };
     let envelope = envelope(current, time, features, Repair::WardQualified.reason())?;
-    let work = &work(view, &envelope, position, features)?;
+    let reads = Reads::default();
+    let work = &work(view, &reads, &envelope, position, features)?;
     let successor = |before: &PersonVersion, data| PersonVersion {
         data: Arc::new(data),
         ..work.successor(before)

@@ -14,7 +14,6 @@ use crate::law::policy::Denial;
 use crate::outbox::state::{outcome_of, read};
 use crate::outbox::{self, Hold, Queued, Receipt, Tracking};
 use crate::person::rules::earlier_record;
-use crate::person::state::history;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView as _};
 use crate::{
     Accepted, CalendarDate, Command, CommandName, IdempotencyKey, KeyValidity, Mutation,
@@ -274,7 +273,7 @@ pub(crate) fn check_conflicts(work: &Work<'_>) -> Result<Result<(), Rejection>, 
                 && matches!(queued.command, Command::RegisterStay(_))
                 && !a.all_records().eq(b.all_records())
         };
-        conflicts = history(work.view, current.person)?.windows(2).any(|pair| {
+        conflicts = work.history(current.person)?.windows(2).any(|pair| {
             let (new, old) = (&pair[0], &pair[1]);
             is_unseen(&new.provenance, new.intake) && (differs(new, old) || is_merge(new, old))
         });

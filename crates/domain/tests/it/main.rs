@@ -13,6 +13,7 @@ mod deletions;
 mod drafts;
 mod fixtures;
 mod grouping;
+mod growth;
 mod hamlets;
 mod households;
 mod jurisdiction;

@@ -27,7 +27,6 @@ use crate::indexes::Term;
 use crate::legacy::level_3::families;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
-use crate::person::state::history;
 use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
@@ -165,7 +164,8 @@ impl<'a> Family<'a> {
                 .any(|it| household::claims_headship(it) || household::claims_headship(after))
         {
             // A form may name its head by a former name or PIN.
-            let mut versions = history(self.work.view, after.person)?;
+            let history = self.work.history(after.person)?;
+            let mut versions = Vec::from_iter(&history);
             terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
             versions.dedup_by(|one, other| one.data.name == other.data.name);
             for home in before.iter().chain([after]) {
@@ -261,7 +261,7 @@ impl<'a> Family<'a> {
         } else if person.version.get() == 1 {
             return Ok(false);
         }
-        let versions = history(self.work.view, person.person)?;
+        let versions = self.work.history(person.person)?;
         let reverting = self.change.amends.as_ref().filter(|it| it.date.is_none());
         let stands = |it: &PersonVersion| {
             let is_it =
@@ -291,7 +291,7 @@ impl<'a> Family<'a> {
     fn has_had(&self, at: At, fits: impl Fn(&PersonVersion) -> bool) -> Result<bool, ViewFault> {
         let person = self.after(at);
         Ok(fits(person)
-            || person.version.get() > 1 && history(self.work.view, person.person)?.iter().any(fits))
+            || person.version.get() > 1 && self.work.history(person.person)?.iter().any(fits))
     }
 
     /// The date of the earliest document since which the record has said what it says now.

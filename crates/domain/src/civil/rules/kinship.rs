@@ -3,7 +3,6 @@
 use super::naming::names_agree;
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::person::state::history;
 use crate::{
     HouseholdVersion, Link, PersonId, PersonVersion, RelatedPerson, Relation, RelationToHead,
     RelationshipRole as Role, ViewFault,
@@ -121,7 +120,7 @@ fn former_relation(
     if person.official_residence().is_none() {
         return Ok(None);
     }
-    let versions = history(work.view, person.person)?;
+    let versions = work.history(person.person)?;
     let shown = versions
         .iter()
         .find_map(|it| it.data.household.as_ref().zip(it.household()));

@@ -132,7 +132,7 @@ pub(crate) fn end_marriage(work: &Work<'_>, command: &EndNamedMarriage) -> Decid
     }
     // The version before the one that named this spouse, and the day of that marriage.
     let (mut earlier, mut married) = (None, current.since);
-    let versions = crate::person::state::history(work.view, current.person)?;
+    let versions = work.history(current.person)?;
     for version in &versions {
         if version.data.spouse != current.data.spouse {
             earlier = Some(version);

@@ -1,5 +1,6 @@
 //! Finds whom a rejection is about. This explains a dry run and is no part of any stored outcome.
 
+use super::reads::Reads;
 use super::work::Work;
 use super::{ApplyContext, unwrapped, with_dated_places};
 use crate::civil::rules::link_eligibility;
@@ -43,8 +44,10 @@ pub fn persons_concerned(
     let counters = view.counters()?;
     let time = counters.last_time.max(context.time);
     let plain = unwrapped(envelope, envelope.key);
+    let reads = Reads::default();
     let work = Work {
         view,
+        reads: &reads,
         envelope: &plain,
         sent: envelope,
         position: context.position,

@@ -10,6 +10,7 @@ pub(crate) mod change;
 mod concerned;
 mod expiry;
 mod prefetch;
+pub(crate) mod reads;
 pub(crate) mod retries;
 mod undated_keys;
 pub(crate) mod work;
@@ -49,6 +50,7 @@ use crate::sharing::rules::{directory, drafts, two_officers};
 use crate::units::{Units, rules as reform};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, Position, Timestamp, VersionNumber};
+use reads::Reads;
 use retries::Known;
 use work::Work;
 
@@ -100,8 +102,10 @@ fn apply_dated(
     };
     counters.last_time = time;
     let today = CalendarDate::in_viet_nam(time);
+    let reads = Reads::default();
     let work = Work {
         view,
+        reads: &reads,
         envelope,
         sent,
         position: context.position,

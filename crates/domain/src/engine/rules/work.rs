@@ -5,6 +5,7 @@ use std::sync::Arc;
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::change::Change;
+use super::reads::Reads;
 use crate::engine::command::provenance::{DocumentKind, FormKey, Provenance, Role};
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Command, Envelope};
@@ -32,6 +33,8 @@ pub(crate) type Decided = Result<Result<Change, Rejection>, ViewFault>;
 /// A command with the state that it found.
 pub(crate) struct Work<'a> {
     pub(crate) view: &'a dyn View,
+    /// What has been read from `view`.
+    pub(crate) reads: &'a Reads,
     /// The command to decide: unwrapped, with a dated key and dated places.
     pub(crate) envelope: &'a Envelope,
     /// The envelope as the log has it.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::civil::entered::{Entered, LaterSpouse, Listed, Remarriage};
 use crate::civil::rules::death_links::is_taken;
 use crate::civil::rules::families::listed_tie;
+use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
 use crate::values::address::streets_agree;
 use crate::{
@@ -27,10 +28,17 @@ const GROUPS: [(Role, &[PersonField]); 4] = [
 
 /// Replaces a version's data with the entered values, and sets its other entered facts.
 pub(crate) fn recover(work: &Work<'_>, version: &mut PersonVersion) -> Result<(), ViewFault> {
-    let numbers = (1..version.version.get()).map(VersionNumber);
-    let earlier = numbers.map(|it| work.version_at(version.person, it));
-    let earlier = earlier.collect::<Result<Vec<_>, _>>()?;
-    let versions = Vec::from_iter(earlier.iter().chain([&*version]));
+    let stored = match version.version.get() {
+        1 => History::default(),
+        _ => work.history(version.person)?,
+    };
+    let (person, number) = (version.person, version.version);
+    let earlier = stored.iter().rev().filter(|it| it.version < number);
+    let versions = Vec::from_iter(earlier.chain([&*version]));
+    if versions.len() < number.get() as usize {
+        let what = format!("a version of record {person} before {number} is missing");
+        return Err(ViewFault::Unreadable(what));
+    }
 
     let (mut data, mut entered) = (Arc::clone(&version.data), Entered::default());
     for (tie, fields) in GROUPS {

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::{commit, envelope, migrated, work};
 use crate::engine::gates::Feature;
+use crate::engine::rules::reads::Reads;
 use crate::sharing::drafts::{DraftKind, DraftView as _};
 use crate::sharing::rules::drafts::repeat_deletion;
 use crate::{Envelope, Mutation, OverlayView, PersonId, Position, View, ViewFault};
@@ -47,9 +48,11 @@ pub(super) fn migrate(
             ..upgrade.clone()
         };
         request.head.office.clone_from(&saved.provenance.office);
-        let change = repeat_deletion(&work(&view, &request, position, features)?, &record, saved)?;
+        let reads = Reads::default();
+        let requested = work(&view, &reads, &request, position, features)?;
+        let change = repeat_deletion(&requested, &record, saved)?;
         let made = commit(
-            &work(&view, &upgrade, position, features)?,
+            &work(&view, &reads, &upgrade, position, features)?,
             ordinal,
             change,
             person,

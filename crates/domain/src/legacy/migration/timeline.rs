@@ -8,6 +8,7 @@ use crate::cards::CardView as _;
 use crate::civil::rules::families;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::Reads;
 use crate::indexes::rules::Indexer;
 use crate::person::rules::{dated_change, findings};
 use crate::person::state::history;
@@ -82,7 +83,8 @@ pub(super) fn migrate(
         let newest = view.version(history[0].person)?;
         let current = newest.as_ref().unwrap_or(&history[0]);
         let envelope = envelope(current, view.counters()?.last_time, features, REASON)?;
-        let work = &work(&view, &envelope, position, features)?;
+        let reads = Reads::default();
+        let work = &work(&view, &reads, &envelope, position, features)?;
         let mut version = work.successor(current);
         for (item, latest) in overwritten(&history) {
             dated_change::supersede(&mut version, item, item.stated_by(latest.source));

@@ -10,7 +10,6 @@ use crate::engine::rules::work::Work;
 use crate::legacy::level_1::link_reassignment;
 use crate::mistakes::parted::filled_by;
 use crate::person::rules::correction;
-use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
@@ -266,7 +265,7 @@ pub(crate) fn restore(
     ours: &mut PersonVersion,
     households: &mut Households,
 ) -> Result<(), ViewFault> {
-    let merged = filled_by(&history(work.view, kept.person)?, merged, closed.person);
+    let merged = filled_by(&work.history(kept.person)?, merged, closed.person);
     let filling = Filling::read(work, kept.person, merged)?;
     let (before, kept) = (&filling.before, &families::opened(work, kept)?);
     let (is_derived, returns) = (filling.is_derived, filling.holds_home(kept));

@@ -19,7 +19,6 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::mistakes::revision::{Amendment, EventEffect, Standing};
-use crate::person::state::history;
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, Duplicate, DuplicateStep, EntryRef, Envelope,
@@ -122,7 +121,7 @@ fn may_mean_closed(
 ) -> Result<bool, ViewFault> {
     let pin = command.whose.pin().copied();
     for tie in kept.closed_records().filter(|_| pin.is_some()) {
-        let theirs = history(work.view, tie.person)?;
+        let theirs = work.history(tie.person)?;
         if theirs.iter().any(|it| it.pin == pin)
             && let Some(meant) = theirs.iter().find(|it| it.version == command.event)
         {
@@ -254,7 +253,7 @@ pub(crate) fn annul_residence(
     work: &Work<'_>,
     current: &PersonVersion,
 ) -> Result<Option<Change>, ViewFault> {
-    let Some(made) = event::last_move(&history(work.view, current.person)?)
+    let Some(made) = event::last_move(&work.history(current.person)?)
         .filter(|it| it.household() == current.household())
         .map(|it| it.version)
     else {
@@ -356,7 +355,7 @@ pub(crate) fn mark(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFault
             after.provenance.reason = None;
             after.entered_mut().is_derived = true;
         }
-        let versions = history(work.view, after.person)?;
+        let versions = work.history(after.person)?;
         let Some(at) = versions
             .iter()
             .position(|it| event::is_part_of(it, &amends.event))

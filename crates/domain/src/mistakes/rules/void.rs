@@ -8,7 +8,6 @@ use crate::indexes::Term;
 use crate::legacy::level_1::relative_fields;
 use crate::mistakes::state::void_request::has_request_outside_undo;
 use crate::person::rules::earlier_record;
-use crate::person::state::history;
 use crate::person::told;
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;
@@ -69,7 +68,7 @@ fn obstacle(
     import: Option<ImportId>,
 ) -> Result<Option<VoidRule>, ViewFault> {
     if import.is_some() {
-        let versions = history(work.view, current.person)?;
+        let versions = work.history(current.person)?;
         if versions
             .last()
             .and_then(|first| ImportId::of(&first.provenance))
@@ -149,7 +148,7 @@ fn void(
     if !work.has(Feature::DerivedFamily) {
         others.judge_marriages(work)?;
     }
-    let versions = history(work.view, current.person)?;
+    let versions = work.history(current.person)?;
     let mut terms: Vec<_> = versions
         .iter()
         .flat_map(|it| Term::of_identity(&it.data))

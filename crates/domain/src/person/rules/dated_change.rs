@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, ViewFault};
 
@@ -28,7 +27,7 @@ pub(crate) fn place(
         let field = String::from("since");
         return Ok(Err(Rejection::DateBeforeBirth { field }));
     }
-    let history = history(work.view, current.person)?;
+    let history = work.history(current.person)?;
     let versions = Vec::from_iter(history.iter().rev());
     let entered = Arc::clone(&version.data);
     for item in Item::all().filter(|it| it.is_changeable()) {

@@ -10,13 +10,13 @@ use crate::engine::command::{EndResidence, JoinHousehold, RegisterHousehold};
 use crate::engine::event::EventKind;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::History;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::ViewFault;
 use crate::law::policy::Resource;
 use crate::law::{Held, Rule, years_at_most};
 use crate::mistakes::revision::Standing;
 use crate::person::record::PersonData;
-use crate::person::state::history;
 use crate::person::version::PersonVersion;
 use crate::residence::household::{Member, RelationToHead, Residence, ResidenceEnding};
 use crate::units::UnitsOn;
@@ -151,7 +151,7 @@ fn change_head(work: &Work<'_>, command: &RegisterHousehold, persons: &[PersonVe
         if work.has(Feature::Timeline) {
             let earlier = before
                 .last_head()
-                .map_or(Ok(Vec::new()), |it| history(work.view, it))?;
+                .map_or(Ok(History::default()), |it| work.history(it))?;
             let is_later = |it: &PersonVersion| {
                 it.provenance.command == CommandName::ChangeHead
                     && it.household() == Some(household)
@@ -441,7 +441,7 @@ pub(crate) fn is_founded_by(
     {
         let founder = work.version_at(first.made_by.0, first.made_by.1)?;
         if founder.official_residence().is_some() && founder.household() == Some(household) {
-            let versions = history(work.view, founder.person)?;
+            let versions = work.history(founder.person)?;
             return Ok(Standing::of(&founder, &versions).date() <= Some(day));
         }
     }

@@ -14,7 +14,6 @@ use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
-use crate::person::state::history;
 use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
@@ -68,11 +67,7 @@ impl Family<'_> {
         let mut pins = Vec::new();
         for it in own.iter().filter(is_renumbered) {
             for record in it.after.all_records() {
-                pins.extend(
-                    history(self.work.view, record)?
-                        .iter()
-                        .filter_map(|it| it.pin),
-                );
+                pins.extend(self.work.history(record)?.iter().filter_map(|it| it.pin));
             }
         }
         for (at, it) in others.iter().enumerate() {
@@ -224,7 +219,7 @@ impl Family<'_> {
             let links = record.links.iter();
             let links = links.filter(|it| it.tie == Role::Spouse || all && !it.tie.is_of_records());
             persons.extend(links.map(|it| it.person));
-            let versions = history(self.work.view, record.person)?;
+            let versions = self.work.history(record.person)?;
             terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
             terms.push(Term::of_listed(record.person));
         }
@@ -423,7 +418,7 @@ impl Family<'_> {
         field: fn(&PersonData) -> Option<&RelatedPerson>,
         other: At,
     ) -> Result<RelatedPerson, ViewFault> {
-        let versions = history(self.work.view, self.after(at).person)?;
+        let versions = self.work.history(self.after(at).person)?;
         // While the relative was voided, the record showed its form's words.
         let shown = versions.iter().filter(|it| {
             it.provenance.command != CommandName::VoidRecord
@@ -469,7 +464,7 @@ impl Family<'_> {
         let index = |it: &PersonVersion| it.provenance.position.index;
         let apart =
             index(&amends.event)..index(&self.work.version_at(self.after(at).person, death)?);
-        let versions = history(self.work.view, self.after(other).person)?;
+        let versions = self.work.history(self.after(other).person)?;
         let renamed = versions.windows(2).find(|it| {
             it[0].data.name != it[1].data.name
                 && apart.contains(&index(&it[0]))

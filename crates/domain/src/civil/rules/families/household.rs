@@ -6,7 +6,6 @@ use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
-use crate::person::state::history;
 use crate::values::address::streets_agree;
 use crate::values::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
 use crate::{
@@ -229,7 +228,7 @@ impl Family<'_> {
             (None, None) => Vec::new(),
         };
         for person in heads {
-            let versions = history(self.work.view, person)?;
+            let versions = self.work.history(person)?;
             let left = versions.windows(2).find(|it| {
                 it[0].provenance.position.index > since
                     && it[0].official_residence().is_some()
@@ -268,11 +267,11 @@ impl Family<'_> {
         }
         heads.extend(&known);
         if heads.len() > 1 {
-            let mut versions = history(self.work.view, self.after(at).person)?;
-            versions.reverse();
+            let history = self.work.history(self.after(at).person)?;
+            let mut versions = Vec::from_iter(history.iter().rev());
             versions.dedup_by_key(|it| it.household());
             versions.retain(|it| it.provenance.command != CommandName::MergeRecords);
-            let home = versions.iter().rev().find_map(PersonVersion::household);
+            let home = versions.iter().rev().find_map(|it| it.household());
             heads.sort_by_key(|it| {
                 let head = self.after(*it);
                 (
@@ -304,7 +303,7 @@ impl Family<'_> {
                     ) && Term::of_heads(&it.data) == Some(term)
                 };
                 if !stays
-                    && history(self.work.view, person)?.iter().any(was_there)
+                    && self.work.history(person)?.iter().any(was_there)
                     && (!has_short_number(&self.after(at).data)
                         || self.has_borne_name(&named.name, head)?)
                 {
@@ -356,7 +355,7 @@ impl Family<'_> {
             return Ok(());
         }
         let after = self.after(at);
-        let versions = history(self.work.view, after.person)?;
+        let versions = self.work.history(after.person)?;
         let is_same = |it: &PersonVersion| {
             let households = [it.stating(PersonField::Household), &it.data];
             it.residence.is_some()

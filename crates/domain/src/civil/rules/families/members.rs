@@ -9,7 +9,6 @@ use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::civil::entered::{Listed, household_number};
 use crate::engine::gates::Feature;
-use crate::person::state::history;
 use crate::values::address::streets_agree;
 use crate::{
     Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,
@@ -266,13 +265,13 @@ impl Family<'_> {
     /// Whether a member had the same household and named the same head before the parted merge.
     pub(crate) fn was_seated_before_merge(&self, at: At) -> Result<bool, ViewFault> {
         let index = |it: &PersonVersion| it.provenance.position.index;
-        let parted = history(self.work.view, self.after(1).person)?;
+        let parted = self.work.history(self.after(1).person)?;
         let merged = parted
             .iter()
             .take_while(|it| it.is_closed())
             .last()
             .map(index);
-        let versions = history(self.work.view, self.after(at).person)?;
+        let versions = self.work.history(self.after(at).person)?;
         let Some(then) = versions.iter().find(|it| Some(index(it)) < merged) else {
             return Ok(false);
         };

@@ -8,7 +8,6 @@ use crate::engine::rules::work::Work;
 use crate::mistakes::revision::{EventEffect, Standing};
 use crate::mistakes::rules::annulment;
 use crate::person::rules::{findings, registration};
-use crate::person::state::history;
 use crate::{
     CommandName, Death, DeathDate, EventKind, Finding, FindingCode, LinkEnding, RelationshipRole,
     RevertRule,
@@ -105,7 +104,7 @@ fn check_successors(work: &Work<'_>, event: &Event, date: Option<DeathDate>) -> 
             RelationshipRole::Ward => CommandName::AppointGuardian,
             _ => continue,
         };
-        let versions = history(work.view, link.person)?;
+        let versions = work.history(link.person)?;
         for (made, effect) in standing(&versions).filter(|it| it.0.provenance.command == replacing)
         {
             let later = made

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use super::{Amends, Stop, naming};
 use crate::civil::rules::families::opened;
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
 use crate::mistakes::parted::Parted;
 use crate::mistakes::revision::{EventEffect, Standing};
 use crate::mistakes::rules::merged_fields::{Filling, would_take};
-use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::{
@@ -21,7 +21,7 @@ use crate::{
 /// One record that an event touched. Except in `stored`, the data holds entered values.
 pub(super) struct Party {
     /// All versions, newest first.
-    pub(super) stored: Vec<PersonVersion>,
+    pub(super) stored: History,
     /// The event's version and the later ones, newest first.
     opened: Vec<PersonVersion>,
     pub(super) before: PersonVersion,
@@ -64,7 +64,8 @@ pub(super) fn standing(
     let events = versions
         .windows(2)
         .filter_map(|it| Some((&it[0], EventEffect::of(Some(&it[1]), &it[0])?)));
-    events.filter(move |it| Standing::of(it.0, versions) != Standing::Reverted)
+    let amending = Vec::from_iter(versions.iter().filter(|it| it.revision.amends.is_some()));
+    events.filter(move |it| Standing::of(it.0, amending.iter().copied()) != Standing::Reverted)
 }
 
 /// Returns the latest registration or end of a permanent residence that still counts.
@@ -113,13 +114,13 @@ impl HouseholdPast {
             } else if is_part_of(&source, event) {
                 past.made = Some(version);
             } else if source.is_entry()
-                && Standing::of(&source, &history(work.view, source.person)?) != Standing::Reverted
+                && Standing::of(&source, &work.history(source.person)?) != Standing::Reverted
             {
                 past.later.push((version, source));
             }
         }
         for head in heads {
-            let versions = history(work.view, head)?;
+            let versions = work.history(head)?;
             let later = standing(&versions).find(|(it, effect)| {
                 *effect == EventEffect::Head
                     && it.household() == Some(id)
@@ -279,7 +280,7 @@ impl Party {
         event: &PersonVersion,
         effect: EventEffect,
     ) -> Result<Option<Self>, ViewFault> {
-        let stored = history(work.view, person)?;
+        let stored = work.history(person)?;
         let at = stored.iter().position(|it| is_part_of(it, event));
         let Some(at) = at.filter(|at| Standing::of(&stored[*at], &stored) != Standing::Reverted)
         else {
@@ -295,12 +296,7 @@ impl Party {
         Self::of(work, stored, at, is_own).map(Some)
     }
 
-    fn of(
-        work: &Work<'_>,
-        stored: Vec<PersonVersion>,
-        at: usize,
-        is_own: bool,
-    ) -> Result<Self, ViewFault> {
+    fn of(work: &Work<'_>, stored: History, at: usize, is_own: bool) -> Result<Self, ViewFault> {
         let versions = stored[..=at]
             .iter()
             .map(|it| opened(work, it))
@@ -383,7 +379,7 @@ impl Party {
 
     /// Returns a record that the reversal changes although the event did not.
     pub(super) fn untouched(work: &Work<'_>, person: PersonId) -> Result<Self, ViewFault> {
-        let party = Self::of(work, history(work.view, person)?, 0, false)?;
+        let party = Self::of(work, work.history(person)?, 0, false)?;
         Ok(Self {
             before: party.made.clone(),
             ..party

@@ -12,12 +12,12 @@ use super::links::Pair;
 use super::{Stop, amend, fields, separate};
 use crate::civil::rules::{death, families, link};
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::Reads;
 use crate::engine::rules::work::{Decided, Work};
 use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::duplicate;
 use crate::mistakes::rules::merged_links::moved_by_closing;
 use crate::person::rules::correction;
-use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::{permanent, stay};
 use crate::{
@@ -54,7 +54,7 @@ pub(crate) fn part(work: &Work<'_>, command: &Duplicate) -> Decided {
         refused => return Ok(refused),
     };
     let [kept, closed] = [0, 1].map(|at| plain.records[at].after.person);
-    let (versions, theirs) = (history(work.view, kept)?, history(work.view, closed)?);
+    let (versions, theirs) = (work.history(kept)?, work.history(closed)?);
     let merged = versions[0]
         .closed_records()
         .find(|it| it.person == closed)
@@ -89,6 +89,7 @@ pub(crate) fn part(work: &Work<'_>, command: &Duplicate) -> Decided {
         let steps = Steps {
             outer: Work { ..*work },
             view: OverlayView::new(work.view),
+            reads: Reads::default(),
             mutations: Vec::new(),
             author: None,
         };
@@ -170,6 +171,8 @@ const DEPENDENTS_MAX: usize = 16;
 struct Steps<'a> {
     outer: Work<'a>,
     view: OverlayView<'a>,
+    /// What has been read since the last step changed `view`.
+    reads: Reads,
     mutations: Vec<Mutation>,
     /// The officer who first entered the event that is being entered again.
     author: Option<crate::Actor>,
@@ -299,6 +302,7 @@ impl Steps<'_> {
             .since(crate::CalendarDate::in_viet_nam(self.outer.time));
         Work {
             view: &self.view,
+            reads: &self.reads,
             envelope,
             sent: envelope,
             since,
@@ -328,6 +332,7 @@ impl Steps<'_> {
         let (accepted, mutations) = change.finish(work, &mut counters)?;
         self.outer.counters = counters;
         self.view.absorb(mutations.clone());
+        self.reads = Reads::default();
         self.mutations.extend(mutations);
         Ok(accepted)
     }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::event::{Event, HouseholdPast, Party, standing};
 use super::{Stop, blocked_by};
 use crate::engine::rules::change::Change;
+use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
 use crate::law::Rule;
 use crate::mistakes::revision::{EventEffect, Standing};
-use crate::person::state::history;
 use crate::person::timeline::Item;
 use crate::residence::rules::households::Households;
 use crate::residence::rules::permanent::{is_founded_by, is_newest};
@@ -291,7 +291,7 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
                 .iter()
                 .filter(|it| past.before.is_none() && it.1.provenance.command.is_of_residence())
             {
-                let date = Standing::of(later, &history(work.view, later.person)?).date();
+                let date = Standing::of(later, &work.history(later.person)?).date();
                 blocked_by((party.date()..Some(day)).contains(&date).then_some(later))?;
             }
         }
@@ -318,7 +318,7 @@ fn check_term(work: &Work<'_>, head: &Party, day: CalendarDate) -> Result<(), St
     let past = HouseholdPast::read(work, id, &head.made)?;
     blocked_by(past.appointment())?;
     let previous = past.before.and_then(|it| it.last_head());
-    let versions = previous.map_or(Ok(Vec::new()), |it| history(work.view, it))?;
+    let versions = previous.map_or(Ok(History::default()), |it| work.history(it))?;
     let overtakes = standing(&versions).any(|(it, effect)| {
         effect == EventEffect::Head
             && it.household() == Some(id)

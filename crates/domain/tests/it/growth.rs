@@ -1,0 +1,78 @@
+//! The versions that a command reads grow no faster than the family that it changes.
+
+use banyan_domain::{ApplyContext, Position, apply};
+
+use crate::story::Registry;
+use crate::watched::Watched;
+use crate::words::{Given, fields};
+
+const HOME: &str = "lives-at: 40/412/16663/Số 5";
+
+/// Applies a line, and returns how many versions it has read.
+fn versions_read(registry: &mut Registry, line: &str) -> u32 {
+    let (time, envelope) = registry.next(&Given(&fields(&line.replace('#', "of person "))));
+    let context = ApplyContext {
+        position: Position {
+            term: 1,
+            index: registry.advance(),
+        },
+        ordinal: 0,
+        time,
+    };
+    let watched = Watched::over(&registry.view);
+    let transition = apply(&watched, &context, &envelope).unwrap();
+    let count = watched.versions_read.get();
+    transition.outcome.result.expect(line);
+    registry.view.absorb(transition.mutations);
+    count
+}
+
+/// A children's home whose forms name its head without a PIN. She is the guardian of all
+/// `residents`, and was that of twice as many others. Person 2 is a child without a guardian.
+fn home(residents: u64) -> Registry {
+    let mut registry = Registry::default();
+    let mut enter = |line: &str| registry.step(line, "accepted");
+    enter(&format!(
+        "RegisterPerson; name: Tạ Thị Giáp; born: 1960; household: HK1 HEAD; {HOME}"
+    ));
+    enter("RegisterPerson; name: Vũ Thị Hai; born: 2015-01-02");
+    for count in 0..3 * residents {
+        let child = format!(
+            "RegisterPerson; name: Lê Thị An; born: 2015-{:02}-{:02}",
+            1 + count % 12,
+            1 + count / 12
+        );
+        let couple = format!("pin: #{}; with: #1", count + 3);
+        if count < residents {
+            enter(&format!(
+                "{child}; household: HK1 CO_TENANT; head: Tạ Thị Giáp; {HOME}"
+            ));
+        } else {
+            enter(&child);
+        }
+        enter(&format!("AppointGuardian; {couple}; on: 2020-01-01"));
+        if count >= residents {
+            enter(&format!("EndGuardianship; {couple}; on: 2021-01-01"));
+        }
+    }
+    registry
+}
+
+#[test]
+fn five_times_the_family_takes_about_five_times_the_reads() {
+    let mut homes = [4, 20].map(home);
+    for line in [
+        "CorrectPerson; pin: #1; name: Tạ Thị Mới",
+        "CorrectPerson; pin: #3; ethnicity: 01",
+        "RevertEvent; pin: #1; event: CorrectPerson",
+        "CorrectPerson; pin: #1; name: Tạ Thị Sau",
+        "CorrectPerson; pin: #1; lives-at: 40/412/16663/Số 7",
+        "RecordDeath; pin: #1; died: DECEASED 2026-11-21",
+        "AnnulDeath; pin: #1; basis: COURT_DECISION; document: COURT_DECISION 1",
+        "RequestVoid; pin: #1",
+        "VoidRecord; pin: #1",
+    ] {
+        let [small, large] = homes.each_mut().map(|it| versions_read(it, line));
+        assert!(large <= 6 * small, "{line}: {small} and {large}");
+    }
+}
