@@ -76,3 +76,10 @@ fn five_times_the_family_takes_about_five_times_the_reads() {
         assert!(large <= 6 * small, "{line}: {small} and {large}");
     }
 }
+
+#[test]
+fn a_new_ward_costs_the_same_whatever_the_guardians_history() {
+    let line = "AppointGuardian; pin: #2; with: #1; on: 2022-01-01";
+    let [small, large] = [4, 20].map(|size| versions_read(&mut home(size), line));
+    assert!(large < 2 * small, "{small} and {large}");
+}

@@ -3,7 +3,7 @@
 pub(crate) mod past;
 pub(crate) mod reading;
 
-use crate::{PersonId, PersonVersion, VersionNumber, View, ViewFault};
+use crate::{PersonId, PersonVersion, Pin, VersionNumber, View, ViewFault};
 
 /// All versions of a record, newest first.
 pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
@@ -12,4 +12,36 @@ pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVer
         versions.extend(view.version_at(person, VersionNumber(number))?);
     }
     Ok(versions)
+}
+
+/// The PINs that a record has had, newest first.
+///
+/// A record never loses its PIN or returns to an earlier one, so a bisection finds each change.
+pub(crate) fn pins(view: &dyn View, person: PersonId) -> Result<Vec<Pin>, ViewFault> {
+    let mut pins = Vec::new();
+    let Some(newest) = view.version(person)? else {
+        return Ok(pins);
+    };
+    let pin_at = |number| {
+        let version = view.version_at(person, VersionNumber(number));
+        version.map(|it| it.and_then(|it| it.pin))
+    };
+    let first = pin_at(1)?;
+    let (mut high, mut pin) = (newest.version.get(), newest.pin);
+    while pin != first {
+        pins.extend(pin);
+        let (mut low, mut earlier) = (1, first);
+        while low + 1 < high {
+            let middle = u32::midpoint(low, high);
+            let found = pin_at(middle)?;
+            if found == pin {
+                high = middle;
+            } else {
+                (low, earlier) = (middle, found);
+            }
+        }
+        (high, pin) = (low, earlier);
+    }
+    pins.extend(first);
+    Ok(pins)
 }

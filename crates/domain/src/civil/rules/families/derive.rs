@@ -14,6 +14,7 @@ use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
+use crate::person::state::pins;
 use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
@@ -64,10 +65,10 @@ impl Family<'_> {
             let differs = |before: &PersonVersion| before.is_numbered_unlike(&it.after);
             it.before.iter().any(differs)
         };
-        let mut pins = Vec::new();
+        let mut renumbered = Vec::new();
         for it in own.iter().filter(is_renumbered) {
             for record in it.after.all_records() {
-                pins.extend(self.work.history(record)?.iter().filter_map(|it| it.pin));
+                renumbered.extend(pins(self.work.view, record)?);
             }
         }
         for (at, it) in others.iter().enumerate() {
@@ -79,7 +80,7 @@ impl Family<'_> {
                 &data.legal_representative,
             ];
             let mut named = named.into_iter().flatten().filter_map(|it| it.pin);
-            if !it.after.is_closed() && named.any(|it| pins.contains(&it)) {
+            if !it.after.is_closed() && named.any(|it| renumbered.contains(&it)) {
                 self.restated.push(self.given + at);
             }
         }
@@ -219,11 +220,10 @@ impl Family<'_> {
             let links = record.links.iter();
             let links = links.filter(|it| it.tie == Role::Spouse || all && !it.tie.is_of_records());
             persons.extend(links.map(|it| it.person));
-            let versions = self.work.history(record.person)?;
-            terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
+            let held = pins(self.work.view, record.person)?;
+            terms.extend(held.into_iter().map(Term::of_named));
             terms.push(Term::of_listed(record.person));
         }
-        terms.dedup();
         for term in terms {
             persons.extend(self.work.by_term(&term, NAMED_BY_MAX)?);
         }
