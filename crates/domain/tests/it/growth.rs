@@ -1,6 +1,9 @@
 //! The versions that a command reads grow no faster than the family that it changes.
 
-use banyan_domain::{ApplyContext, Position, apply};
+use banyan_domain::{
+    ApplyContext, Mutation, OverlayView, PersonId, PersonVersion, Position, VersionNumber,
+    View as _, apply,
+};
 
 use crate::story::Registry;
 use crate::watched::Watched;
@@ -82,4 +85,30 @@ fn a_new_ward_costs_the_same_whatever_the_guardians_history() {
     let line = "AppointGuardian; pin: #2; with: #1; on: 2022-01-01";
     let [small, large] = [4, 20].map(|size| versions_read(&mut home(size), line));
     assert!(large < 2 * small, "{small} and {large}");
+}
+
+#[test]
+fn a_batch_keeps_most_of_a_history_that_does_not_fit() {
+    const VERSIONS: u32 = 300;
+    let mut registry = Registry::default();
+    registry.step("RegisterPerson; name: Tạ Thị Giáp; born: 1960", "accepted");
+    let first = registry.record(1);
+    registry.view.absorb((2..=VERSIONS).map(|number| {
+        Mutation::PutVersion(Box::new(PersonVersion {
+            version: VersionNumber(number),
+            ..first.clone()
+        }))
+    }));
+    let watched = Watched::over(&registry.view);
+    let overlay = OverlayView::new(&watched);
+    let [once, again] = [(); 2].map(|()| {
+        overlay.version(PersonId(1)).unwrap();
+        for number in (1..VERSIONS).rev() {
+            overlay
+                .version_at(PersonId(1), VersionNumber(number))
+                .unwrap();
+        }
+        watched.versions_read.take()
+    });
+    assert!(again < once / 4, "{once} and {again}");
 }

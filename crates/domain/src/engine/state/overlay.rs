@@ -327,10 +327,13 @@ impl<'a> OverlayView<'a> {
             None => self.base.version(person)?,
         };
         if let Some(read) = &read {
-            if decoded.len() == DECODED_MAX {
+            // An earlier version displaces nothing, or a long history would evict its own start.
+            if version.is_none() && decoded.len() == DECODED_MAX {
                 decoded.clear();
             }
-            decoded.insert((person, version), Box::new(read.clone()));
+            if decoded.len() < DECODED_MAX {
+                decoded.insert((person, version), Box::new(read.clone()));
+            }
         }
         Ok(read)
     }
