@@ -174,7 +174,7 @@ fn actions(
         None if subject.pin.is_empty() => vec![form("command.AllotPin", "allot-pin")],
         None if is_centre => vec![form("command.ReestablishPin", "replace-pin")],
         Some(TaskKind::VoidRequested) | None => Vec::new(),
-        Some(TaskKind::DeathRecordedElsewhere) => {
+        Some(TaskKind::DeathRecordedElsewhere | TaskKind::TooManyCandidates) => {
             vec![tab("tasks.review", "correct?change.reviewed=on")]
         }
         Some(TaskKind::FingerprintDuplicate) => vec![

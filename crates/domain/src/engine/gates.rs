@@ -174,6 +174,8 @@ features! {
     SpecimenCards: RELEASE_0_5, Enabled;
     /// A subscription records its owner's certificate, and stops when that is revoked.
     OwnerCertificates: RELEASE_0_5, Enabled;
+    /// A search that reaches its limit gives a finding, and more namesakes are compared.
+    CandidateLimits: RELEASE_0_5, Migration;
 }
 
 impl Feature {

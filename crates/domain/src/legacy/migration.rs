@@ -15,6 +15,7 @@ use crate::civil::rules::families;
 use crate::engine::ENTRY_WEIGHT_MAX;
 use crate::engine::features::UPGRADE_PRINCIPAL;
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::Reads;
 use crate::engine::rules::work::Work;
@@ -29,7 +30,7 @@ use crate::residence::rules::households::Households;
 use crate::statistics::Census;
 use crate::statistics::rules::Deltas;
 use crate::values::faults::FaultReason;
-use crate::values::limits::NAMED_BY_MAX;
+use crate::values::limits::TERM_RECORDS_MAX;
 use crate::{
     Actor, CalendarDate, Command, CommandHead, CorrectPerson, Decision, DocumentKind,
     DocumentNumber, Envelope, EventKind, FeatureLevel, Features, Fingerprint, IdempotencyKey,
@@ -272,8 +273,8 @@ pub fn has_drifted(view: &dyn View, record: &PersonVersion) -> Result<bool, View
     // One command reaches only so many of the records that wait for the same person.
     for term in Term::of_family(record) {
         let is_import = ImportId::of(&record.provenance).map(Term::of_import) == Some(term);
-        let reached = work.by_term(&term, NAMED_BY_MAX)?;
-        if !is_import && reached.len() == NAMED_BY_MAX && !reached.contains(&record.person) {
+        let reached = Vec::from_iter(work.candidates(&term, Search::Supplementary)?);
+        if !is_import && reached.len() == TERM_RECORDS_MAX && !reached.contains(&record.person) {
             return Ok(false);
         }
     }

@@ -276,6 +276,8 @@ impl PersonVersion {
                 .then_some(TaskKind::CardStaysRevoked),
             self.has_finding(FindingCode::EventsToAssign)
                 .then_some(TaskKind::EventsToAssign),
+            self.has_finding(FindingCode::TooManyCandidates)
+                .then_some(TaskKind::TooManyCandidates),
         ];
         let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,

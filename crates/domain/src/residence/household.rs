@@ -378,6 +378,8 @@ coded! {
         EventsToAssign = 20 "EVENTS_TO_ASSIGN",
         /// An officer asks to take back an event or correct its date: another one is to decide.
         RevertRequested = 21 "REVERT_REQUESTED",
+        /// A search reached its limit: the home office is to check for what it may have missed.
+        TooManyCandidates = 22 "TOO_MANY_CANDIDATES",
     }
 }
 

@@ -213,6 +213,8 @@ coded! {
         MovedAfterDeath = 37 "MOVED_AFTER_DEATH",
         /// The household that the form names had no room for another member.
         HouseholdFull = 38 "HOUSEHOLD_FULL",
+        /// More records matched than one command compares. The field says what was searched for.
+        TooManyCandidates = 39 "TOO_MANY_CANDIDATES",
         /// Entries that were made while two records were merged may belong to the other person.
         EventsToAssign = 50 "EVENTS_TO_ASSIGN",
     }

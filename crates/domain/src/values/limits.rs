@@ -73,9 +73,8 @@ pub const EMAIL_BYTES_MAX: usize = 254;
 /// Links of one person, those that have ended included.
 pub const LINKS_MAX: usize = 200;
 
-/// Records that one change links to a person whom they named first, and that it reads under one
-/// household number.
-pub const NAMED_BY_MAX: usize = 128;
+/// Records that a command reads under one term, such as a household number or a named PIN.
+pub const TERM_RECORDS_MAX: usize = 128;
 
 /// Findings kept with one version.
 pub const FINDINGS_MAX: usize = 64;

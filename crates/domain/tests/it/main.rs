@@ -7,6 +7,7 @@ mod approvals;
 mod areas;
 mod attachments;
 mod books;
+mod candidates;
 mod cards;
 mod concerned;
 mod deletions;

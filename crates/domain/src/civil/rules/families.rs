@@ -21,13 +21,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::naming;
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::{Change, Staged};
 use crate::engine::rules::work::Work;
 use crate::indexes::Term;
 use crate::legacy::level_3::families;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
-use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CalendarDate, EventKind, Finding, FindingCode, PersonData, PersonId, PersonName, PersonVersion,
     Pin, Rejection, RelatedPerson, VersionNumber, ViewFault,
@@ -142,21 +142,42 @@ impl<'a> Family<'a> {
     /// Queues a new or changed record, and those that wait for it.
     pub(crate) fn introduce(&mut self, at: At) -> Result<(), ViewFault> {
         self.pending.push(at);
+        let searches = self.searches_for_waiting(at)?;
+        self.queue_waiting(&searches)
+    }
+
+    fn queue_waiting(&mut self, searches: &[(Term, Search)]) -> Result<(), ViewFault> {
+        for person in self.find(searches)? {
+            let waiting = self.stage(person)?;
+            self.pending.push(waiting);
+        }
+        Ok(())
+    }
+
+    fn find(&self, searches: &[(Term, Search)]) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = Vec::new();
+        for (term, search) in searches {
+            persons.extend(self.work.candidates(term, *search)?);
+        }
+        Ok(persons)
+    }
+
+    /// The searches for the forms that name a record, or that claim the household which it heads.
+    fn searches_for_waiting(&self, at: At) -> Result<Vec<(Term, Search)>, ViewFault> {
         let Staged { before, after, .. } = &self.change.records[at];
+        let named = |pin| (Term::of_named(pin), Search::Relatives);
+        let members = |home: &PersonVersion, head: &PersonVersion| {
+            Term::of_members(&home.data, &head.data.name).map(|it| (it, Search::Household))
+        };
         let merged = after.closed_records().filter_map(|link| link.pin);
-        let mut terms: Vec<_> = after
-            .pin
-            .into_iter()
-            .chain(merged)
-            .map(Term::of_named)
-            .collect();
+        let mut searches: Vec<_> = after.pin.into_iter().chain(merged).map(named).collect();
         for version in before
             .iter()
             .chain([after])
             .filter(|it| household::claims_headship(it))
         {
-            terms.extend(Term::of_heads(&version.data));
-            terms.extend(Term::of_members(&version.data, &version.data.name));
+            searches.extend(Term::of_heads(&version.data).map(|it| (it, Search::Household)));
+            searches.extend(members(version, version));
         }
         if self.is_open
             && before
@@ -166,25 +187,15 @@ impl<'a> Family<'a> {
             // A form may name its head by a former name or PIN.
             let history = self.work.history(after.person)?;
             let mut versions = Vec::from_iter(&history);
-            terms.extend(versions.iter().filter_map(|it| it.pin).map(Term::of_named));
+            searches.extend(versions.iter().filter_map(|it| it.pin).map(named));
             versions.dedup_by(|one, other| one.data.name == other.data.name);
             for home in before.iter().chain([after]) {
-                terms.extend(
-                    versions
-                        .iter()
-                        .filter_map(|it| Term::of_members(&home.data, &it.data.name)),
-                );
+                searches.extend(versions.iter().filter_map(|it| members(home, it)));
             }
         }
-        terms.sort_unstable();
-        terms.dedup();
-        for term in terms {
-            for person in self.work.by_term(&term, NAMED_BY_MAX)? {
-                let waiting = self.stage(person)?;
-                self.pending.push(waiting);
-            }
-        }
-        Ok(())
+        searches.sort_unstable();
+        searches.dedup();
+        Ok(searches)
     }
 
     /// The position of a person's next version. The record is read on first use.

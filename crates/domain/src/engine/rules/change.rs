@@ -163,13 +163,16 @@ impl Change {
             .records
             .first()
             .map(|it| (it.after.person, it.after.version));
+        let mut limits = work.limit_findings();
         for Staged {
             before,
             mut after,
             event,
         } in self.records
         {
-            after.findings = findings::of(work, before.as_ref(), &after, event);
+            // Only the first record gets these.
+            let limits = std::mem::take(&mut limits);
+            after.findings = findings::of(work, before.as_ref(), &after, event, limits);
             accepted.get_or_insert_with(|| {
                 Accepted::Version(MadeVersion {
                     person: after.person,

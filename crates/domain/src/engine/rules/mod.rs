@@ -6,6 +6,7 @@
 //!
 //! This module dispatches. The rule of each command is in its subject's `rules`.
 
+pub(crate) mod candidates;
 pub(crate) mod change;
 mod concerned;
 mod expiry;

@@ -1,7 +1,7 @@
 //! What one command has read so far. It lasts while the view stays the same.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::rc::Rc;
 
@@ -13,6 +13,8 @@ use crate::{PersonId, PersonVersion, ViewFault};
 #[derive(Default)]
 pub(crate) struct Reads {
     histories: RefCell<BTreeMap<PersonId, History>>,
+    /// The fields of the [searches](super::candidates) that a limit has ended.
+    pub(super) cut_short: RefCell<BTreeSet<&'static str>>,
 }
 
 /// The stored versions of a record, newest first.

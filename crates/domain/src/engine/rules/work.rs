@@ -152,8 +152,8 @@ impl<'a> Work<'a> {
         Ok(document_key(first, self.view.units()?, level))
     }
 
-    /// Up to `max` persons under a term of the index.
-    pub(crate) fn by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
+    /// Up to `max` persons under a term of the index. Rules use [`Self::candidates`].
+    pub(super) fn by_term(&self, term: &Term, max: usize) -> Result<Vec<PersonId>, ViewFault> {
         let mut persons = Vec::new();
         if self.has(Feature::TermIndex)
             && let Some(first) = self.view.first_by_term(term)?

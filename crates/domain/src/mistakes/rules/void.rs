@@ -2,6 +2,7 @@
 
 use crate::civil::rules::reciprocal_links::{Others, half_of};
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::indexes::Term;
@@ -12,7 +13,6 @@ use crate::person::told;
 use crate::registers::rules as registers;
 use crate::residence::rules::households::Households;
 use crate::sharing::rules::two_officers;
-use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     CommandName, EventKind, ImportId, LinkEnd, LinkEnding, Mutation, PersonVersion, Rejection,
     ViewFault, VoidRecord, VoidRule, VoidStep,
@@ -160,7 +160,7 @@ fn void(
     terms.dedup();
     let mut namesakes = Vec::new();
     for term in terms {
-        for person in work.by_term(&term, NAMED_BY_MAX)? {
+        for person in work.candidates(&term, Search::Supplementary)? {
             namesakes.push(work.record(person)?.merged_into().unwrap_or(person));
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::plausibility::{PREGNANCY_DAYS_MIN, TWIN_DAYS_MAX};
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::form_key;
 use crate::engine::rules::work::Work;
 use crate::indexes::Term;
@@ -11,17 +12,12 @@ use crate::indexes::book::{book_year, book_year_of, in_book};
 use crate::law::policy::is_at_home;
 use crate::person::state::history;
 use crate::units::Area;
-use crate::values::limits::NAMED_BY_MAX;
 use crate::{
     AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, PersonData, PersonId,
     PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Timestamp, VersionNumber,
     ViewFault, fold,
 };
 
-/// Records read for one document number, which every province may have used.
-const DOCUMENTS_MAX: usize = 128;
-/// Records read for one identity term.
-const NAMESAKES_MAX: usize = 8;
 /// Probable duplicates that one registration flags.
 const CANDIDATES_MAX: usize = 3;
 const DAY_MS: i64 = 86_400_000;
@@ -51,9 +47,9 @@ pub(crate) fn of_document(
             return Ok(Some(person));
         }
     }
-    for person in work.by_term(
+    for person in work.candidates(
         &Term::of_document(&head.office, &head.document),
-        DOCUMENTS_MAX,
+        Search::Document,
     )? {
         let first = work.version_at(person, VersionNumber(1))?;
         let entered_in = first.form_key(units).area;
@@ -116,7 +112,7 @@ pub(crate) fn of_queued_birth(
         && let (Some(mother), Some(born)) = (&new.mother, new.birth_date.day())
     {
         for term in Term::of_births(&new.name, &mother.name, &mistyped_dates(born)) {
-            for person in work.by_term(&term, NAMESAKES_MAX)? {
+            for person in work.candidates(&term, Search::Namesakes)? {
                 others.push(work.record(person)?);
             }
         }
@@ -135,7 +131,7 @@ pub(crate) fn children_of_mother(
     let Some(pin) = pin.filter(|_| work.has(Feature::SimilarBirthDates)) else {
         return Ok(Vec::new());
     };
-    let mut persons = work.by_term(&Term::of_named(pin), NAMED_BY_MAX)?;
+    let mut persons = Vec::from_iter(work.candidates(&Term::of_named(pin), Search::Relatives)?);
     if let Some(mother) = work.person(&pin)? {
         let children = mother
             .links
@@ -214,7 +210,7 @@ pub(crate) fn matching(
     };
     let own = Term::of_identity(new);
     for term in own.iter().copied().chain(terms_across_reforms(work, new)) {
-        for person in work.by_term(&term, NAMESAKES_MAX)? {
+        for person in work.candidates(&term, Search::Namesakes)? {
             let other = work.record(person)?;
             // A former name or address is withheld from other areas.
             let is_known =

@@ -28,11 +28,13 @@ const PIN: &str = "pin";
 const PLACE: &str = "birth_registration_place.province";
 
 /// All findings about a version, at most [`FINDINGS_MAX`]. Those that the command itself has made stand first, so that no bound cuts them off.
+/// `limits` are those of the searches that were cut short.
 pub(crate) fn of(
     work: &Work<'_>,
     before: Option<&PersonVersion>,
     version: &PersonVersion,
     event: EventKind,
+    mut limits: Vec<Finding>,
 ) -> Vec<Finding> {
     if version.is_voided() {
         return vec![voided()];
@@ -57,13 +59,21 @@ pub(crate) fn of(
         && !is_upgrade
         && work.envelope.actor.role.area().is_none_or(at_home)
     {
-        let reviewed = [FindingCode::DeathNotReviewed, FindingCode::CardStaysRevoked];
+        let reviewed = [
+            FindingCode::DeathNotReviewed,
+            FindingCode::CardStaysRevoked,
+            FindingCode::TooManyCandidates,
+        ];
         findings.retain(|finding| !reviewed.contains(&finding.code));
         // An unrelated correction says nothing about whose the events are.
         if before.is_some_and(|it| it.data == version.data) && version.since.is_none() {
             findings.retain(|it| it.code != FindingCode::EventsToAssign);
+            // A review closes the task even if the limit is still reached.
+            limits.clear();
         }
     }
+    limits.retain(|it| !findings.contains(it));
+    findings.splice(..0, limits);
     if version.pin.is_none() {
         findings.push(missing(units, &version.data));
     }

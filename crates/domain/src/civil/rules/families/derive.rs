@@ -10,12 +10,13 @@ use super::{At, Family, entry, is_changed};
 use crate::civil::entered::{Entered, Listed, Words};
 use crate::civil::rules::reciprocal_links::{differs, half_of};
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
 use crate::person::state::pins;
-use crate::values::limits::{LINKS_MAX, NAMED_BY_MAX};
+use crate::values::limits::LINKS_MAX;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
     PersonData, PersonId, PersonName, PersonVersion, Place, Rejection, RelatedPerson,
@@ -225,7 +226,7 @@ impl Family<'_> {
             terms.push(Term::of_listed(record.person));
         }
         for term in terms {
-            persons.extend(self.work.by_term(&term, NAMED_BY_MAX)?);
+            persons.extend(self.work.candidates(&term, Search::Relatives)?);
         }
         persons.into_iter().try_for_each(|it| self.queue_person(it))
     }
@@ -234,7 +235,11 @@ impl Family<'_> {
     fn derive(&mut self) -> Result<Vec<At>, ViewFault> {
         self.seat_pending()?;
         while let Some(at) = self.queue.pop_front() {
-            if self.after(at).is_closed() || self.open[at].visits == VISITS_MAX {
+            if self.after(at).is_closed() {
+                continue;
+            }
+            if self.open[at].visits == VISITS_MAX {
+                self.work.cut_short(Search::Relatives);
                 continue;
             }
             self.open[at].visits += 1;

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use super::{At, Family};
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
 use crate::values::address::streets_agree;
-use crate::values::limits::{HOUSEHOLD_MEMBERS_MAX, NAMED_BY_MAX};
+use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
     PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
@@ -116,7 +117,7 @@ impl Family<'_> {
     fn read_heads(&mut self, term: Term) -> Result<Vec<Head>, ViewFault> {
         // The index does not have this command's records yet.
         let mut heads = Vec::from_iter(0..self.given.max(self.open.len()));
-        for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+        for person in self.work.candidates(&term, Search::Household)? {
             heads.push(self.stage(person)?);
         }
         heads.retain(|at| {
@@ -224,7 +225,7 @@ impl Family<'_> {
         let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
         let heads = match (named.pin, term) {
             (Some(pin), _) => Vec::from_iter(self.holder(pin)?),
-            (None, Some(term)) => self.work.by_term(&term, NAMED_BY_MAX)?,
+            (None, Some(term)) => self.work.candidates(&term, Search::Household)?.collect(),
             (None, None) => Vec::new(),
         };
         for person in heads {
@@ -290,7 +291,7 @@ impl Family<'_> {
             && named.pin.is_none()
             && let Some(term) = Term::of_heads(&self.after(at).data)
         {
-            for person in self.work.by_term(&term, NAMED_BY_MAX)? {
+            for person in self.work.candidates(&term, Search::Household)? {
                 let head = self.resolve(person)?;
                 let stays = !self.after(head).is_closed()
                     && claims_headship(self.after(head))

@@ -1,5 +1,6 @@
 //! What the registry can state about a person's marriage.
 
+use crate::engine::gates::Feature;
 use crate::indexes::Term;
 use crate::mistakes::revision::Standing;
 use crate::{
@@ -7,8 +8,11 @@ use crate::{
     RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,
 };
 
-/// The most records that are checked for naming a person as their spouse.
-const NAMED_BY_MAX: usize = 64;
+/// The most records that are checked for naming a person as their spouse. With more, the
+/// marital status is in doubt.
+const NAMED_BY_MAX: usize = 1_000;
+/// The most that are checked below feature level 5, where the rest is ignored.
+const EARLIER_NAMED_BY_MAX: usize = 64;
 
 /// The marriage in force, or else the latest one that was not annulled.
 pub(super) fn latest(person: &PersonVersion) -> Option<&Link> {
@@ -97,7 +101,14 @@ pub(super) fn is_disputed(view: &dyn View, person: &PersonVersion) -> Result<boo
     let mut others = Vec::from_iter(duplicate);
     if let Some(term) = person.pin.map(Term::of_named) {
         others.extend(view.first_by_term(&term)?);
-        others.extend(view.others_by_term(&term, NAMED_BY_MAX)?);
+        let mut rest = view.others_by_term(&term, NAMED_BY_MAX)?;
+        if rest.len() > EARLIER_NAMED_BY_MAX && !Feature::CandidateLimits.is_on(view.features()?) {
+            rest.truncate(EARLIER_NAMED_BY_MAX);
+        }
+        if rest.len() == NAMED_BY_MAX {
+            return Ok(true);
+        }
+        others.extend(rest);
     }
     for id in others {
         let other = view
