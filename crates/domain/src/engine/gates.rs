@@ -176,6 +176,8 @@ features! {
     OwnerCertificates: RELEASE_0_5, Enabled;
     /// A search that reaches its limit gives a finding, and more namesakes are compared.
     CandidateLimits: RELEASE_0_5, Migration;
+    /// The head of a household with a short number is indexed and found by street.
+    StreetTerms: RELEASE_0_5, Migration;
 }
 
 impl Feature {

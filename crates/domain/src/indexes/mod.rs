@@ -9,6 +9,7 @@ mod quality;
 pub(crate) mod rows;
 pub(crate) mod rules;
 pub(crate) mod search;
+pub(crate) mod streets;
 mod term;
 
 pub use book::{book_year, document_key};
@@ -16,6 +17,7 @@ pub use name_forms::NameForm;
 pub use quality::{Measure, QualityCounts};
 pub use rows::row_terms;
 pub use search::{SearchKey, SearchValue, search_entries};
+pub use streets::street_term;
 pub use term::Term;
 
 /// A BLAKE3 prefix over texts that contain no zero byte.

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
-use crate::indexes::{QualityCounts, Term};
+use crate::indexes::{QualityCounts, Term, street_term};
 use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -117,6 +117,16 @@ impl<'a> Indexer<'a> {
             self.mutations.push(Mutation::SetDirectory(key, Some(id)));
         }
         Ok(())
+    }
+
+    /// Adds the [`street_term`] of `after`, unless its indexed predecessor has it.
+    pub(crate) fn add_street(
+        &mut self,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let new = street_term(after).filter(|it| before.and_then(street_term) != Some(*it));
+        new.map_or(Ok(()), |term| self.add_term(term, after.person))
     }
 
     pub(crate) fn finish(self) -> impl Iterator<Item = Mutation> {

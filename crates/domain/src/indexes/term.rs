@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::hash;
+use super::{hash, streets};
 use crate::civil::entered::as_entered;
 use crate::values::letters::lower;
 use crate::values::order::order_as_number;
@@ -132,7 +132,9 @@ impl Term {
         };
         let relatives = [&data.father, &data.mother, &data.spouse];
         let pins = relatives.into_iter().filter_map(|it| it.as_ref()?.pin);
-        pins.map(Self::of_named).chain(household)
+        let stated = data.household.as_ref();
+        let street = stated.and_then(|it| streets::of_head(it, &data.permanent_residence));
+        pins.map(Self::of_named).chain(household).chain(street)
     }
 
     /// The records that an import made.

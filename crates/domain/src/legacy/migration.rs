@@ -73,11 +73,17 @@ pub fn migrate_to(
             let repair = Repair::FamilyDerived;
             repair_families(view, position, persons, recounted, repair)
         }
-        FeatureLevel::RELEASE_0_5 => [Repair::NationalityRestored, Repair::HouseholdNumberRestored]
-            .into_iter()
-            .try_fold(Vec::new(), |earlier, repair| {
+        FeatureLevel::RELEASE_0_5 => {
+            let indexed = indexes::add_streets(view, persons.clone())?;
+            let repairs = [
+                Repair::NationalityRestored,
+                Repair::HouseholdNumberRestored,
+                Repair::LimitLifted,
+            ];
+            repairs.into_iter().try_fold(indexed, |earlier, repair| {
                 repair_families(view, position, persons.clone(), earlier, repair)
-            }),
+            })
+        }
         _ => Ok(Vec::new()),
     }
 }
@@ -213,6 +219,7 @@ fn repair_families(
     let is_due = match repair {
         Repair::NationalityRestored => families::lacks_nationality,
         Repair::HouseholdNumberRestored => families::lacks_number,
+        Repair::LimitLifted => families::may_have_met_limit,
         _ => has_family,
     };
     let features = migrated(view, repair.level(), &persons)?;

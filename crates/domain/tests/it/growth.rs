@@ -12,7 +12,7 @@ use crate::words::{Given, fields};
 const HOME: &str = "lives-at: 40/412/16663/Số 5";
 
 /// Applies a line, and returns how many versions it has read.
-fn versions_read(registry: &mut Registry, line: &str) -> u32 {
+pub(crate) fn versions_read(registry: &mut Registry, line: &str) -> u32 {
     let (time, envelope) = registry.next(&Given(&fields(&line.replace('#', "of person "))));
     let context = ApplyContext {
         position: Position {

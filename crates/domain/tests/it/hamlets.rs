@@ -1,11 +1,17 @@
 //! Lists that number households from 1 in each hamlet of a ward.
 
+use banyan_domain::legacy::{Repair, has_drifted};
+use banyan_domain::values::limits::TERM_RECORDS_MAX;
 use banyan_domain::{
     FeatureLevel, FindingCode, Household, LookUp, MemoryView, Place, Relation, Sex, Text, WardCode,
     apply,
 };
 
+use crate::candidates::limits_of;
 use crate::fixtures::{context, made, person, province, registration};
+use crate::growth::versions_read;
+use crate::story::Registry;
+use crate::upgrade_law;
 use crate::watched::Watched;
 
 /// Registers one head at each address. Returns whether the last has a rival, and its term look-ups.
@@ -65,4 +71,57 @@ fn the_heads_under_a_number_are_not_listed_again_for_each_of_them() {
         register_heads("7", &hamlets),
         register_heads("7", &hamlets[..2])
     );
+}
+
+const HAMLETS: u64 = TERM_RECORDS_MAX as u64 + 2;
+
+/// The forms of the head and the wife of household 1 in a hamlet.
+fn couple(hamlet: u64) -> [String; 2] {
+    let (year, month) = (1950 + hamlet / 12, 1 + hamlet % 12);
+    let form =
+        format!("RegisterPerson; born: {year}-{month:02}-02; lives-at: 40/412/16663/Xóm {hamlet}");
+    [
+        format!("{form}; name: Tạ Văn Giáp; sex: MALE; household: 1 HEAD"),
+        format!("{form}; name: Lê Thị Ất; household: 1 SPOUSE; head: Tạ Văn Giáp"),
+    ]
+}
+
+#[test]
+fn every_hamlet_gets_its_household_also_by_an_upgrade() {
+    const WITHOUT_STREET: &str = "RegisterPerson; name: Vũ Thị Hai; born: 1990; \
+        lives-at: 40/412/16663; household: 1 CO_TENANT; head: Hồ Văn Bính";
+    for level in [FeatureLevel::RELEASE_0_4, FeatureLevel::RELEASE_0_5] {
+        let mut registry = Registry::at(level);
+        for form in (1..=HAMLETS).flat_map(couple) {
+            registry.step(&form, "accepted");
+        }
+        registry.step(WITHOUT_STREET, "accepted");
+        if level == FeatureLevel::RELEASE_0_4 {
+            let last = registry.record(2 * HAMLETS);
+            assert!(last.residence.is_none() && limits_of(&registry, 2 * HAMLETS).is_empty());
+            let before = registry.view.clone();
+            registry.tell(&[("given", "an upgrade")]);
+            let repairs = upgrade_law::check(&before, &registry.view).unwrap();
+            assert_eq!(repairs.get(&Repair::LimitLifted), Some(&5));
+        }
+        for hamlet in 1..=HAMLETS {
+            let [head, wife] = [2 * hamlet - 1, 2 * hamlet].map(|it| registry.record(it));
+            let homes = [&head, &wife].map(|it| it.residence.unwrap().household());
+            assert_eq!((homes[1], wife.links[0].person), (homes[0], head.person));
+            for record in [head, wife] {
+                assert!(limits_of(&registry, record.person.get()).is_empty());
+                assert_eq!(has_drifted(&registry.view, &record), Ok(false));
+            }
+        }
+        assert_eq!(limits_of(&registry, 2 * HAMLETS + 1), ["household"]);
+    }
+}
+
+#[test]
+fn a_form_reads_no_head_of_another_hamlet() {
+    let mut registry = Registry::default();
+    let reads = Vec::from_iter(
+        (1..=10).map(|hamlet| couple(hamlet).map(|form| versions_read(&mut registry, &form))),
+    );
+    assert_eq!(reads[1], reads[9]);
 }

@@ -3,7 +3,7 @@
 //! Levels 2 to 4 stored no counts. The migration to level 5 passes every record, and counts the
 //! repairs of all levels from its history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use banyan_domain::legacy::Repair;
@@ -33,7 +33,8 @@ impl<S: Records> StateView<S> {
         Ok(stored.map_or(0, u64::from_be_bytes))
     }
 
-    /// Adds the repairs of `persons`, as they are after a step's `mutations`.
+    /// Adds the repairs of `persons`, as they are after a step's `mutations`, and the new repairs
+    /// of their relatives whom earlier steps have counted.
     pub(super) fn count_repairs(
         &self,
         persons: Range<u64>,
@@ -41,7 +42,18 @@ impl<S: Records> StateView<S> {
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
         let (mut view, mut counts) = (OverlayView::new(self), BTreeMap::<Repair, u64>::new());
+        let changed = mutations.iter().filter_map(|it| match it {
+            Mutation::PutVersion(version) => Some(version.person),
+            _ => None,
+        });
+        let counted = BTreeSet::from_iter(changed.filter(|it| it.get() < persons.start));
         view.absorb(mutations);
+        for person in counted {
+            let known = Repair::of_record(self, person)?;
+            for repair in Repair::of_record(&view, person)?.difference(&known) {
+                *counts.entry(*repair).or_default() += 1;
+            }
+        }
         for person in persons.map(PersonId) {
             for repair in Repair::of_record(&view, person)? {
                 *counts.entry(repair).or_default() += 1;

@@ -9,11 +9,13 @@ pub(crate) mod dates;
 mod derive;
 mod entry;
 mod household;
+mod lifted;
 mod marriages;
 mod members;
 mod nationality;
 mod parents;
 
+pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
 pub(crate) use nationality::lacks_nationality;
 
@@ -44,8 +46,8 @@ pub(crate) struct Family<'a> {
     pub(crate) given: usize,
     /// Records to compare again with those that they name.
     pub(crate) pending: Vec<At>,
-    /// The heads under each term read so far. Linking changes no form's household or address.
-    heads: BTreeMap<Term, Vec<household::Head>>,
+    /// The heads that these searches have found. Linking changes no form's household or address.
+    heads: BTreeMap<Vec<(Term, Search)>, Vec<household::Head>>,
     /// Whether records are opened when they are staged.
     is_open: bool,
     /// One entry for each opened record.
@@ -77,14 +79,18 @@ pub(crate) fn repair(work: &Work<'_>, person: PersonId) -> Result<Change, ViewFa
     Ok(change)
 }
 
-/// Like [`repair`], for only the value that a repair restores.
+/// Like [`repair`], for only what a repair restores.
 pub(crate) fn restore(
     work: &Work<'_>,
     person: PersonId,
     repair: Repair,
 ) -> Result<Change, ViewFault> {
     let mut change = Change::default();
-    Family::new(work, &mut change).follow_repair(person, repair)?;
+    let family = Family::new(work, &mut change);
+    match repair {
+        Repair::LimitLifted => family.follow_lifted_limits(person)?,
+        _ => family.follow_repair(person, repair)?,
+    }
     Ok(change)
 }
 
@@ -176,7 +182,7 @@ impl<'a> Family<'a> {
             .chain([after])
             .filter(|it| household::claims_headship(it))
         {
-            searches.extend(Term::of_heads(&version.data).map(|it| (it, Search::Household)));
+            searches.extend(self.searches_for_heads(&version.data, household::Streets::Own));
             searches.extend(members(version, version));
         }
         if self.is_open

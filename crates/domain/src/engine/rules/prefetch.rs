@@ -8,8 +8,8 @@ use crate::civil::rules::birth;
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::provenance::{FormKey, Principal};
 use crate::engine::command::{Command, Envelope, Numbering};
-use crate::indexes::Term;
 use crate::indexes::book::{book_year, in_book};
+use crate::indexes::{Term, streets};
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::{Cmnd, Pin, PinBucket};
 use crate::person::pin_page::PinPage;
@@ -154,7 +154,8 @@ fn family(data: &PersonData, each: &mut impl FnMut(LookUp)) {
         each(LookUp::Term(Term::of_named(pin)));
     }
     let members = Term::of_members(data, head.map_or(&data.name, |head| &head.name));
-    for term in Term::of_heads(data).into_iter().chain(members) {
+    let at_street = streets::searched(data).into_iter().flatten();
+    for term in at_street.chain(Term::of_heads(data)).chain(members) {
         each(LookUp::Term(term));
     }
 }

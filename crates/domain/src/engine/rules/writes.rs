@@ -225,6 +225,9 @@ impl Writes {
             if Feature::FamiliesFromForms.indexes(work.features, after.person) {
                 indexer.add_family(before, after)?;
             }
+            if Feature::StreetTerms.indexes(work.features, after.person) {
+                indexer.add_street(before, after)?;
+            }
         }
         mutations.extend(indexer.finish());
         for (at, (locality, _)) in self.moved.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Adds the search entries and terms of feature level 4, and files certificates under their years.
+//! Adds the index entries of feature levels 4 and 5, and files certificates under their years.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::{Mutation, PersonId, View, ViewFault};
 
-/// Migrates a range of records. The result must be applied before any new version of them.
+/// Migrates a range of records to level 4. The result must be applied before any new version.
 pub(super) fn migrate(view: &dyn View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
     let (units, mut mutations) = (view.units()?, Vec::new());
     let mut indexer = Indexer::new(view);
@@ -39,4 +39,19 @@ pub(super) fn migrate(view: &dyn View, persons: Range<u64>) -> Result<Vec<Mutati
     }
     mutations.extend(indexer.finish());
     Ok(mutations)
+}
+
+/// Adds the terms of feature level 5. The result must be applied before any new version.
+pub(super) fn add_streets(
+    view: &dyn View,
+    persons: Range<u64>,
+) -> Result<Vec<Mutation>, ViewFault> {
+    let mut indexer = Indexer::new(view);
+    for person in persons.map(PersonId) {
+        let versions = history(view, person)?;
+        for (at, version) in versions.iter().enumerate() {
+            indexer.add_street(versions.get(at + 1), version)?;
+        }
+    }
+    Ok(indexer.finish().collect())
 }

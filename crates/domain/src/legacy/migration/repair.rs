@@ -28,6 +28,8 @@ coded! {
         NationalityRestored = 7 "nationality_restored",
         /// A person who waits for a household regains the number that level 4 left out.
         HouseholdNumberRestored = 8 "household_number_restored",
+        /// A record gains the household, links or finding that an earlier limit kept from it.
+        LimitLifted = 9 "limit_lifted",
     }
 }
 
@@ -47,6 +49,7 @@ impl Repair {
             Self::FamilyDerived => Feature::DerivedFamily,
             Self::NationalityRestored => Feature::RelativeNationality,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
+            Self::LimitLifted => Feature::CandidateLimits,
         };
         feature.level()
     }
@@ -62,6 +65,7 @@ impl Repair {
             Self::FamilyDerived => "derived the family from the entered facts",
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
+            Self::LimitLifted => "derived the family again after a limit was lifted",
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::indexes::{Term, document_key, row_terms, search_entries};
+use banyan_domain::engine::Feature;
+use banyan_domain::indexes::{Term, document_key, row_terms, search_entries, street_term};
 use banyan_domain::person::all_data;
 use banyan_domain::statistics::Census;
 use banyan_domain::{
@@ -105,6 +106,9 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     }
     if level >= FeatureLevel::RELEASE_0_3 {
         terms.extend(&whole.family);
+    }
+    if level >= Feature::StreetTerms.level() {
+        terms.extend(whole.earlier.iter().chain([newest]).filter_map(street_term));
     }
     for term in terms {
         add(search::term_key(&term, newest.person), Vec::new());

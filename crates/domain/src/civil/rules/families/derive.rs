@@ -232,7 +232,7 @@ impl Family<'_> {
     }
 
     /// Derives households, then links, then fields. Closes all records, and returns the derived ones.
-    fn derive(&mut self) -> Result<Vec<At>, ViewFault> {
+    pub(super) fn derive(&mut self) -> Result<Vec<At>, ViewFault> {
         self.seat_pending()?;
         while let Some(at) = self.queue.pop_front() {
             if self.after(at).is_closed() {
@@ -290,7 +290,7 @@ impl Family<'_> {
         after.data = shown;
     }
 
-    fn drop_unchanged(self) {
+    pub(super) fn drop_unchanged(self) {
         let is_correction = matches!(self.work.envelope.command, Command::CorrectPerson(_));
         let records = std::mem::take(&mut self.change.records);
         for (at, mut staged) in records.into_iter().enumerate() {

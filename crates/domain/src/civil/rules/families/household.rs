@@ -6,13 +6,13 @@ use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
-use crate::indexes::Term;
+use crate::indexes::{Term, streets};
 use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
-    PersonData, PersonField, PersonVersion, Place, RelatedPerson, Relation, RelationToHead,
-    Residence, ResidenceEnding, ViewFault, fold,
+    PersonData, PersonField, PersonId, PersonVersion, Place, RelatedPerson, Relation,
+    RelationToHead, Residence, ResidenceEnding, ViewFault, fold,
 };
 
 pub(crate) const HEAD: &str = "household.head";
@@ -30,18 +30,17 @@ pub(crate) fn claims_headship(person: &PersonVersion) -> bool {
 /// A record whose form claims to head the household with some ward and number.
 pub(crate) struct Head {
     at: At,
-    /// The folded address, if the number is short. Lists often count households from 1 in each
-    /// hamlet, so such a number does not identify one at another address.
+    /// See [`streets::only_at`].
     only_at: Option<String>,
 }
 
-fn has_short_number(data: &PersonData) -> bool {
-    let number = data.household.as_ref().and_then(Household::number);
-    number.is_some_and(|it| it.as_str().parse::<u16>().is_ok_and(|it| it < 1_000))
-}
-
-fn folded_address(data: &PersonData) -> Option<String> {
-    Some(fold(data.permanent_residence.detail.as_ref()?.as_str()))
+/// Where in its ward to look for the heads with a form's short number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Streets {
+    /// Only where the form can join them.
+    Own,
+    /// Also elsewhere, as far as the limit allows.
+    All,
 }
 
 impl Family<'_> {
@@ -96,17 +95,43 @@ impl Family<'_> {
         Ok(is_head.then_some(id))
     }
 
+    /// The searches for the heads with a form's ward and household number.
+    pub(super) fn searches_for_heads(
+        &self,
+        data: &PersonData,
+        scope: Streets,
+    ) -> Vec<(Term, Search)> {
+        let in_ward = Term::of_heads(data);
+        let by_street = self.work.has(Feature::StreetTerms);
+        let Some(at_street) = by_street.then(|| streets::searched(data)).flatten() else {
+            return Vec::from_iter(in_ward.map(|it| (it, Search::Household)));
+        };
+        // Only the heads whom a migration has passed are indexed by street.
+        let is_migrating = self.work.features.level < Feature::StreetTerms.level();
+        let in_ward = in_ward.filter(|_| scope == Streets::All || is_migrating);
+        let mut searches = Vec::from_iter(in_ward.map(|it| (it, Search::Supplementary)));
+        searches.extend(at_street.map(|it| (it, Search::Household)));
+        searches
+    }
+
+    /// The records that have claimed to head a household with a form's ward and number.
+    fn stored_heads(&self, data: &PersonData) -> Result<Vec<PersonId>, ViewFault> {
+        self.find(&self.searches_for_heads(data, Streets::All))
+    }
+
     /// The other records that claim to head the household with this record's ward and number.
     fn heads_by_number(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
         let Some(term) = Term::of_heads(&self.after(at).data) else {
             return Ok(Vec::new());
         };
-        if !self.heads.contains_key(&term) {
-            let heads = self.read_heads(term)?;
-            self.heads.insert(term, heads);
+        let searches = self.searches_for_heads(&self.after(at).data, Streets::Own);
+        if !self.heads.contains_key(&searches) {
+            let stored = self.find(&searches)?;
+            let heads = self.read_heads(term, stored)?;
+            self.heads.insert(searches.clone(), heads);
         }
-        let address = folded_address(&self.after(at).data);
-        let heads = self.heads.get(&term).into_iter().flatten();
+        let address = streets::folded_street(&self.after(at).data.permanent_residence);
+        let heads = self.heads.get(&searches).into_iter().flatten();
         Ok(heads
             .filter(|it| it.only_at.is_none() || address.is_none() || it.only_at == address)
             .map(|it| it.at)
@@ -114,10 +139,11 @@ impl Family<'_> {
             .collect())
     }
 
-    fn read_heads(&mut self, term: Term) -> Result<Vec<Head>, ViewFault> {
+    /// Those of the `stored` and the staged records that are heads under `term` now.
+    fn read_heads(&mut self, term: Term, stored: Vec<PersonId>) -> Result<Vec<Head>, ViewFault> {
         // The index does not have this command's records yet.
         let mut heads = Vec::from_iter(0..self.given.max(self.open.len()));
-        for person in self.work.candidates(&term, Search::Household)? {
+        for person in stored {
             heads.push(self.stage(person)?);
         }
         heads.retain(|at| {
@@ -125,9 +151,10 @@ impl Family<'_> {
         });
         let head = |at| {
             let data = &self.after(at).data;
-            let only_at = has_short_number(data)
-                .then(|| folded_address(data))
-                .flatten();
+            let only_at = data
+                .household
+                .as_ref()
+                .and_then(|it| streets::only_at(it, &data.permanent_residence));
             Head { at, only_at }
         };
         Ok(heads.into_iter().map(head).collect())
@@ -223,10 +250,9 @@ impl Family<'_> {
         };
         let data = Arc::clone(&self.after(at).data);
         let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
-        let heads = match (named.pin, term) {
-            (Some(pin), _) => Vec::from_iter(self.holder(pin)?),
-            (None, Some(term)) => self.work.candidates(&term, Search::Household)?.collect(),
-            (None, None) => Vec::new(),
+        let heads = match named.pin {
+            Some(pin) => Vec::from_iter(self.holder(pin)?),
+            None => self.stored_heads(&data)?,
         };
         for person in heads {
             let versions = self.work.history(person)?;
@@ -291,7 +317,9 @@ impl Family<'_> {
             && named.pin.is_none()
             && let Some(term) = Term::of_heads(&self.after(at).data)
         {
-            for person in self.work.candidates(&term, Search::Household)? {
+            let stated = self.after(at).data.household.as_ref();
+            let is_short = stated.is_some_and(streets::has_short_number);
+            for person in self.stored_heads(&self.after(at).data)? {
                 let head = self.resolve(person)?;
                 let stays = !self.after(head).is_closed()
                     && claims_headship(self.after(head))
@@ -305,8 +333,7 @@ impl Family<'_> {
                 };
                 if !stays
                     && self.work.history(person)?.iter().any(was_there)
-                    && (!has_short_number(&self.after(at).data)
-                        || self.has_borne_name(&named.name, head)?)
+                    && (!is_short || self.has_borne_name(&named.name, head)?)
                 {
                     return Ok(true);
                 }
@@ -325,7 +352,8 @@ impl Family<'_> {
         if named.pin.is_none()
             && let Some(term) = Term::of_heads(&self.after(at).data)
         {
-            heads.extend(self.read_heads(term)?.iter().map(|it| it.at));
+            let stored = self.stored_heads(&self.after(at).data)?;
+            heads.extend(self.read_heads(term, stored)?.iter().map(|it| it.at));
         }
         let mut is_lost = false;
         for head in heads {
