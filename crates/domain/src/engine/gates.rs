@@ -178,6 +178,8 @@ features! {
     CandidateLimits: RELEASE_0_5, Migration;
     /// The head of a household with a short number is indexed and found by street.
     StreetTerms: RELEASE_0_5, Migration;
+    /// A guardian's wards have a limit of their own, and do not count towards that of links.
+    WardsCountApart: RELEASE_0_5, Migration;
 }
 
 impl Feature {

@@ -41,7 +41,8 @@ pub struct PersonVersion {
     pub death_recorded: Option<VersionNumber>,
     /// The household in which the person is registered, or why in none any more. None: nothing but an address is known.
     pub residence: Option<Residence>,
-    /// To whom the person is or was linked, in the order in which that was recorded; at most [`LINKS_MAX`](crate::values::limits::LINKS_MAX).
+    /// To whom the person is or was linked, in the order in which that was recorded; at most [`LINKS_MAX`](crate::values::limits::LINKS_MAX),
+    /// and [`WARDS_MAX`](crate::values::limits::WARDS_MAX) wards.
     pub links: Vec<Link>,
     /// Under which name the person acts in the registry; none for nearly everybody.
     pub officer: Option<Principal>,

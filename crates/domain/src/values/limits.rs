@@ -70,8 +70,11 @@ pub const OTHER_NAME_CHARS_MAX: usize = 100;
 /// Bytes of an e-mail address (RFC 5321 §4.5.3.1.3, with its erratum 1690).
 pub const EMAIL_BYTES_MAX: usize = 254;
 
-/// Links of one person, those that have ended included.
+/// Links of one person, those that have ended included. From feature level 5, wards count apart.
 pub const LINKS_MAX: usize = 200;
+
+/// Present and former wards of one guardian. The size of a history grows with its square.
+pub const WARDS_MAX: usize = 500;
 
 /// Records that a command reads under one term, such as a household number or a named PIN.
 pub const TERM_RECORDS_MAX: usize = 128;

@@ -45,5 +45,6 @@ mod story;
 mod told;
 mod truth;
 mod upgrade_law;
+mod wards;
 mod watched;
 mod words;

@@ -268,8 +268,8 @@ codes! {
         "the two persons do not have this relationship"
         => "Check the order of the PINs, and whether the relationship or merge has ended. If a relationship is not on record, register it from its certificate first.";
     LinksFull 324 "BNY-0324" "LINKS_FULL" Rejection FailedPrecondition 409
-        "a record has reached the limit of 200 links"
-        => "Notify the centre; a valid record should not have this many links.";
+        "a record has reached the limit of 200 links or 500 wards"
+        => "For a guardianship, appoint another guardian. Otherwise notify the centre.";
     HeldByLink 325 "BNY-0325" "HELD_BY_LINK" Rejection FailedPrecondition 409
         "the correction changes a field derived from a registered relationship"
         => "Register or end the marriage, parentage, guardianship or residence instead.";

@@ -3,6 +3,7 @@
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::death_links::{by_death, died};
+use super::link_limits::has_room;
 use super::reciprocal_links::{Couple, Others, half_of, holding};
 use super::{link_eligibility, naming};
 use crate::civil::link::{Link, LinkEnd, LinkEnding, RelationshipKind, RelationshipRole};
@@ -22,7 +23,6 @@ use crate::person::rules::plausibility;
 use crate::person::state::reading::guardianship;
 use crate::person::version::PersonVersion;
 use crate::values::codes::{FindingCode, Sex};
-use crate::values::limits::LINKS_MAX;
 use crate::values::places::Place;
 
 pub(crate) fn make(work: &Work<'_>, command: &LinkPersons) -> Decided {
@@ -54,13 +54,10 @@ pub(crate) fn make(work: &Work<'_>, command: &LinkPersons) -> Decided {
         Ok(findings) => findings,
         Err(rules) => return Ok(Err(Rejection::LinkRefused { rules })),
     };
-    if [&judged, &judged_other]
-        .iter()
-        .any(|person| person.links.len() >= LINKS_MAX)
-    {
+    let tie = command.bond.tie();
+    if !has_room(work, &judged, tie) || !has_room(work, &judged_other, tie.reverse()) {
         return Ok(Err(Rejection::LinksFull));
     }
-    let tie = command.bond.tie();
     let link = |person: &PersonVersion, tie, to: &PersonVersion| Link {
         tie,
         person: to.person,
@@ -272,7 +269,7 @@ pub(crate) fn to_parents(
             parent.data.sex == sex
                 && parent.data.birth_date.year() < birth.birth_date.year()
                 && parent.is_test() == child.is_test()
-                && parent.links.len() < LINKS_MAX
+                && has_room(work, parent, RelationshipRole::Child)
                 && naming::same_name(work, named, parent)
         });
         let Some(before) = meant else {

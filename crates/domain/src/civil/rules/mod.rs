@@ -7,6 +7,7 @@ pub(crate) mod families;
 pub(crate) mod kinship;
 pub(crate) mod link;
 pub(crate) mod link_eligibility;
+pub(crate) mod link_limits;
 pub(crate) mod naming;
 pub(crate) mod reciprocal_links;
 pub(crate) mod unregistered;

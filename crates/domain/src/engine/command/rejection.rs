@@ -14,7 +14,9 @@ use crate::units::UnitFault;
 use crate::values::codes::DeathKind;
 use crate::values::date::CalendarDate;
 use crate::values::ids::VersionNumber;
-use crate::values::limits::{KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_STORED_MAX, LINKS_MAX};
+use crate::values::limits::{
+    KEY_AHEAD_MAX_MS, KEY_WINDOW_MS, KEYS_STORED_MAX, LINKS_MAX, WARDS_MAX,
+};
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 const MINUTE_MS: i64 = 60 * 1_000;
@@ -143,8 +145,12 @@ pub enum Rejection {
     /// They are not linked so, or not any more.
     #[error("the two persons do not have this relationship")]
     NotLinked,
-    /// One of the two has [`LINKS_MAX`] links.
-    #[error("a record has reached the limit of {} links", LINKS_MAX)]
+    /// One of the two has [`LINKS_MAX`] links, or [`WARDS_MAX`] wards.
+    #[error(
+        "a record has reached the limit of {} links or {} wards",
+        LINKS_MAX,
+        WARDS_MAX
+    )]
     LinksFull,
     /// Law forbids the registration of a residence, or its end.
     #[error("the residence cannot be registered or ended: {}", law::told(.rules))]

@@ -12,6 +12,7 @@ use super::merged_links::{
     end_differently, is_annulled_in, is_kin_twice, is_merged_later, move_links, moved, put_back,
 };
 use crate::civil::link::{Link, LinkEnd, LinkEnding, RelationshipRole};
+use crate::civil::rules::link_limits::is_overfull;
 use crate::civil::rules::reciprocal_links::{Others, half_of, holding};
 use crate::engine::command::rejection::Rejection;
 use crate::engine::event::EventKind;
@@ -32,7 +33,6 @@ use crate::person::version::PersonVersion;
 use crate::residence::rules::households::Households;
 use crate::values::codes::Sex;
 use crate::values::ids::{PersonId, VersionNumber};
-use crate::values::limits::LINKS_MAX;
 use crate::values::places::Place;
 
 pub(crate) fn decide(work: &Work<'_>, command: &Duplicate) -> Decided {
@@ -128,7 +128,7 @@ fn report(
         ours.findings
             .extend(merged_fields::conflicts(command, kept, other));
     }
-    if [&ours, &theirs].iter().any(|one| is_full(one)) {
+    if is_overfull(work, &ours) || is_overfull(work, &theirs) {
         return Ok(Err(Rejection::LinksFull));
     }
     let event = EventKind::DuplicateReported;
@@ -144,7 +144,7 @@ fn dismiss(work: &Work<'_>, kept: &PersonVersion, other: &PersonVersion) -> Deci
         // A pair flagged at registration needs no report. The ended tie records the decision.
         Err(Rejection::NotLinked) if flags(kept, other) || flags(other, kept) => {
             tie(work, &mut ours, &mut theirs, RelationshipRole::MayBeSame);
-            if is_full(&ours) || is_full(&theirs) {
+            if is_overfull(work, &ours) || is_overfull(work, &theirs) {
                 return Ok(Err(Rejection::LinksFull));
             }
             kept.links.len()
@@ -198,7 +198,8 @@ fn merge(
     ours.findings.retain(|flag| !theirs.findings.contains(flag));
     ours.findings.extend(theirs.findings.clone());
     ours.findings.extend(conflicts);
-    if [&ours, &theirs].iter().any(|one| is_full(one)) || others.any(is_full) {
+    let is_full = |version: &PersonVersion| is_overfull(work, version);
+    if is_full(&ours) || is_full(&theirs) || others.any(is_full) {
         return Ok(Err(Rejection::LinksFull));
     }
     // A card number that the closed record alone has is that of the person. Where both have one, each leads to the person, by its own record.
@@ -352,10 +353,6 @@ fn points_to(finding: &Finding, other: &PersonVersion) -> bool {
     other
         .all_records()
         .any(|record| finding.duplicate() == Some(record))
-}
-
-fn is_full(version: &PersonVersion) -> bool {
-    version.links.len() > LINKS_MAX
 }
 
 /// Ties two records. `tie` is what the second is to the first.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::members::{NUMBER, RELATION};
 use super::{At, Family, entry, is_changed};
 use crate::civil::entered::{Entered, Listed, Words};
+use crate::civil::rules::link_limits::has_room;
 use crate::civil::rules::reciprocal_links::{differs, half_of};
 use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
@@ -16,7 +17,6 @@ use crate::indexes::Term;
 use crate::legacy::migration::Repair;
 use crate::mistakes::revision::Standing;
 use crate::person::state::pins;
-use crate::values::limits::LINKS_MAX;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
     PersonData, PersonId, PersonName, PersonVersion, Place, Rejection, RelatedPerson,
@@ -485,7 +485,7 @@ impl Family<'_> {
             let is_care = matches!(it.tie, Role::Guardian | Role::Ward);
             it.person == theirs.person && !(it.is_void() || is_care || it.tie.is_of_records())
         };
-        let is_free = |it: &PersonVersion| it.links.len() < LINKS_MAX && !it.is_closed();
+        let is_free = |it: &PersonVersion, tie| has_room(self.work, it, tie) && !it.is_closed();
         // A parent whom a wrong entry displaced returns, unless the two were spouses first.
         let was_parent = |it: &Link| {
             it.person == theirs.person && matches!(it.tie, Role::Parent | Role::AdoptiveParent)
@@ -496,8 +496,8 @@ impl Family<'_> {
             .take_while(|it| !(it.tie == Role::Spouse && is_kin(it)));
         let returns = tie == Role::Parent && earlier.any(was_parent);
         at != other
-            && is_free(ours)
-            && is_free(theirs)
+            && is_free(ours, tie)
+            && is_free(theirs, tie.reverse())
             && (returns || !ours.links.iter().any(is_kin))
     }
 

@@ -3,12 +3,17 @@
 use super::{At, Family, household};
 use crate::engine::rules::candidates::Search;
 use crate::indexes::Term;
-use crate::values::limits::TERM_RECORDS_MAX;
+use crate::values::limits::{LINKS_MAX, TERM_RECORDS_MAX};
 use crate::{PersonField, PersonId, PersonVersion, ViewFault};
 
 /// Whether [`Family::follow_lifted_limits`] may change anything for a stored record.
 pub(crate) fn may_have_met_limit(person: &PersonVersion) -> bool {
-    !person.is_closed() && !person.is_test() && searches_by_number(person)
+    !person.is_closed() && !person.is_test() && (searches_by_number(person) || was_full(person))
+}
+
+/// Whether forms may have named a person in vain, because wards counted towards the links.
+fn was_full(person: &PersonVersion) -> bool {
+    person.links.len() >= LINKS_MAX
 }
 
 /// Whether a record heads a numbered household, or waits for one.
@@ -29,6 +34,10 @@ impl Family<'_> {
                 searches.retain(|(other, _)| *other != term);
                 self.queue_waiting(&searches)?;
             }
+        }
+        if was_full(self.after(at)) {
+            self.queue(at);
+            self.queue_relatives(at, false)?;
         }
         let derived = self.derive()?;
         self.recheck_kinship(derived)?;
