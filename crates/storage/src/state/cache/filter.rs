@@ -24,6 +24,8 @@ use crate::state::schema::Family;
 const LOAD_NEW: usize = 2;
 const LOAD_FULL: usize = 6;
 const LOAD_MAX: usize = 256;
+/// Each growth scans all keys, so it should be rare.
+const GROWTH: usize = 16;
 /// A filter that rules out a smaller share of the absent keys is too small.
 const EFFECTIVE_MIN: f64 = 0.8;
 const WORDS_SAMPLED: usize = 256;
@@ -201,7 +203,7 @@ impl KeyFilter {
             return Ok(());
         }
         let smallest = WORDS_MIN.min(self.words_max.div_ceil(32));
-        let mut words = (keys / LOAD_NEW).max(smallest);
+        let mut words = (keys / LOAD_NEW).max(smallest).max(present * GROWTH);
         if words > self.words_max / 2 {
             words = self.words_max;
         }
