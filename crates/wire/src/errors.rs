@@ -46,11 +46,7 @@ impl FromStr for Code {
     type Err = UnknownCode;
 
     fn from_str(text: &str) -> Result<Self, UnknownCode> {
-        Self::ALL
-            .iter()
-            .copied()
-            .find(|code| code.label() == text)
-            .ok_or_else(|| UnknownCode(text.chars().take(32).collect()))
+        Self::of_label(text).ok_or_else(|| UnknownCode(text.chars().take(32).collect()))
     }
 }
 

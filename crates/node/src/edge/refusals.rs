@@ -22,7 +22,9 @@ impl Refusals {
         let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         latest.take_if(|(sent, _)| !is_alike(sent, &detail));
         let (_, response) = latest.get_or_insert_with(|| {
-            let response = errors::to_status(&detail).into_http();
+            let mut response: Response<()> = errors::to_status(&detail).into_http();
+            // tonic also puts the status here, and each repetition would copy it.
+            *response.extensions_mut() = http::Extensions::new();
             (detail, response)
         });
         response.clone().map(|()| Body::empty())

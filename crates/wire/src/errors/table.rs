@@ -55,6 +55,13 @@ macro_rules! codes {
             /// Every code, in the order of the numbers.
             pub const ALL: &'static [Self] = &[$(Self::$code,)+];
 
+            pub(super) fn of_label(label: &str) -> Option<Self> {
+                match label {
+                    $($label => Some(Self::$code),)+
+                    _ => None,
+                }
+            }
+
             /// What is known about this code.
             #[must_use]
             pub fn row(self) -> &'static Row {
