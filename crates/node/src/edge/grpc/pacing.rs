@@ -60,12 +60,18 @@ impl Pacer {
             if let Some(output) = until_paced.await {
                 return output;
             }
-            tokio::time::sleep(INTERVAL).await;
-            *self.arrived() = Some(Vec::new());
-            let polled = futures::poll!(&mut *connection);
-            self.start_arrived();
-            if let Poll::Ready(output) = polled {
-                return output;
+            // One poll for each interval, so that responses and refusals share one write.
+            loop {
+                tokio::time::sleep(INTERVAL).await;
+                *self.arrived() = Some(Vec::new());
+                let polled = futures::poll!(&mut *connection);
+                self.start_arrived();
+                if let Poll::Ready(output) = polled {
+                    return output;
+                }
+                if !self.take_interval() {
+                    break;
+                }
             }
         }
     }
@@ -135,6 +141,23 @@ mod tests {
         });
         pacer.start_arrived();
         assert_eq!((steps.try_recv(), steps.recv().await), (Ok(1), Some(2)));
+    }
+
+    #[tokio::test]
+    async fn a_paced_connection_is_polled_once_in_each_interval() {
+        let (pacer, mut intervals_left) = (Pacer::default(), Vec::new());
+        let refusal = errors::status(Code::Overloaded, "").into_http::<()>();
+        pacer.observe(refusal.headers());
+        let mut connection = poll_fn(|_| {
+            if pacer.arrived().is_some() {
+                intervals_left.push(pacer.0.intervals_left.load(Ordering::Relaxed));
+            } else if !intervals_left.is_empty() {
+                return Poll::Ready(());
+            }
+            Poll::Pending
+        });
+        pacer.drive(&mut connection).await;
+        assert_eq!(intervals_left, [3, 2, 1, 0]);
     }
 
     #[tokio::test]
