@@ -88,8 +88,6 @@ const WITH_DEBUG: &[&str] = &[
 
 /// Messages that are mostly bytes, and are encoded straight into the transport's buffer.
 const BULK: &[&str] = &[
-    "v1.GetAttachmentResponse",
-    "v1.GetCardImagesResponse",
     "internal.v1.AppendRequest",
     "internal.v1.ShipRequest",
     "internal.v1.SnapshotFrame",

@@ -163,7 +163,7 @@ impl Page {
         Box::pin(async move {
             let (gate, caller) = (&self.console.gate, Arc::clone(&self.caller));
             let admitted = gate.admit(row, caller, Some(timeout), Arrival::Direct)?;
-            admitted.run(execute).await.0
+            admitted.run(execute).await
         })
     }
 

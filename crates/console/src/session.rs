@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::HttpBody as _;
+use axum::body::{HttpBody as _, to_bytes};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
@@ -19,8 +19,10 @@ use banyan_domain::Role;
 use banyan_oidc::Providers;
 use banyan_service::pipeline::admission::{Arrival, Gate};
 use banyan_service::pipeline::limiter::ConcurrencyLimiter;
+use banyan_service::pipeline::operation::Effect;
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::Code;
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::WhoAmIRequest;
 use tower::ServiceExt as _;
 
@@ -231,9 +233,39 @@ impl Console {
             Some(Code::Overloaded) => BUSY,
             _ => TOO_SLOW,
         })?;
-        head.extensions.insert(caller);
+        let may_write = !matches!(head.method, Method::GET | Method::HEAD);
+        if may_write {
+            let checked = self
+                .service
+                .bodies()
+                .check_overdraft(&caller.actor.principal);
+            checked.map_err(|_| BUSY)?;
+        }
+        head.extensions.insert(Arc::clone(&caller));
         let request: Request = Request::from_parts(head, body.into());
-        Ok(self.pages.clone().oneshot(request).await.into_response())
+        let response = self.pages.clone().oneshot(request).await.into_response();
+        self.counted(&caller, may_write, response).await
+    }
+
+    /// Counts a page or a download against its caller until it has been sent.
+    async fn counted(
+        &self,
+        caller: &Authenticated,
+        may_write: bool,
+        response: Response,
+    ) -> Result<Response, Notice> {
+        let (head, body) = response.into_parts();
+        let bytes = to_bytes(body, usize::MAX).await.map_err(|_| UNAVAILABLE)?;
+        let is_download = head.headers.contains_key(header::CONTENT_DISPOSITION);
+        let effect = if may_write && !is_download {
+            Effect::Writes
+        } else {
+            Effect::Reads
+        };
+        let budget = self.service.bodies();
+        let memory = budget.respond(&caller.actor.principal, bytes.len(), effect);
+        let bytes = carrying(bytes, memory.map_err(|_| BUSY)?);
+        Ok(Response::from_parts(head, bytes.into()))
     }
 
     /// Other roles and suspended officers must not be able to hold the upload permits.

@@ -21,11 +21,12 @@ use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::{Actor, Role};
-use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
+use banyan_service::pipeline::admission::{Arrival, Gate};
 use banyan_service::pipeline::long_work::Size;
 use banyan_service::pipeline::operation::Operation;
-use banyan_service::{Authenticated, Service};
+use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::errors::Code;
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::ErrorDetail;
 use banyan_wire::v1::call::Method as Call;
 use bytes::Bytes;
@@ -110,21 +111,22 @@ impl Api {
         request: Request,
     ) -> Result<Response, ErrorDetail> {
         let row = (route.row)();
-        let admitted = self
-            .gate
-            .admit(row, Arc::clone(&caller), None, Arrival::Unread)?;
-        let serving = admitted.run(|context| async move {
+        let admitted = self.gate.admit(row, Arc::clone(&caller), None, Arrival::Unread)?;
+        let serve = |context: CallContext| async move {
             let call = read(&self.service, context.actor(), route, request).await?;
-            let _counted = row.is_single_write().then(|| self.gate.writes.count());
+            let count = || self.gate.count_write(&context.actor().principal);
+            let _counted = row.is_single_write().then(count).transpose()?;
             let sent = responses::Sent::of(&call);
-            Ok((sent, Box::pin(call.execute(&self.service, context)).await?))
-        });
-        let (result, _permits) = serving.await;
-        let (sent, answer) = result?;
-        let size = Size::Bytes(answer.encoded_size());
-        let render = || routes::render(answer, &sent);
-        let (status, bytes) = self.service.compute(&caller.actor, size, render).await?;
-        Ok((status, json(Bytes::from_owner(Unsent { bytes, _permits }))).into_response())
+            let answer = Box::pin(call.execute(&self.service, context)).await?;
+            let size = Size::Bytes(answer.encoded_size());
+            let render = || routes::render(answer, &sent);
+            self.service.compute(&caller.actor, size, render).await
+        };
+        let serving =
+            admitted.respond(serve, |(_, bytes): &(StatusCode, Vec<u8>)| bytes.capacity());
+        let (result, permits) = serving.await;
+        let (status, bytes) = result?;
+        Ok((status, json(carrying(bytes, permits))).into_response())
     }
 }
 
@@ -136,18 +138,6 @@ pub fn parse(path: &str, body: &[u8]) -> Result<Call, ErrorDetail> {
     let route = ROUTES.iter().find(|route| route.path == path);
     let route = route.ok_or_else(|| ErrorDetail::new(Code::MethodUnknown, "no such operation"))?;
     (route.parse)(body)
-}
-
-/// A response body that counts towards its caller's concurrency limit until it has been sent.
-struct Unsent {
-    bytes: Vec<u8>,
-    _permits: ResponsePermits,
-}
-
-impl AsRef<[u8]> for Unsent {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
-    }
 }
 
 fn json(body: impl Into<Body>) -> Response {

@@ -12,11 +12,11 @@ use banyan_service::pipeline::admission::Arrival;
 use banyan_service::pipeline::operation::Operation as _;
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::errors::Code;
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::consistency::Level;
 use banyan_wire::v1::{self, ErrorDetail};
-use bytes::Bytes;
 
-use crate::{Api, BODY_TIMEOUT, PREFIX, Unsent, header_text};
+use crate::{Api, BODY_TIMEOUT, PREFIX, header_text};
 
 pub(crate) const PATH: &str = "/qcvn109";
 
@@ -51,16 +51,16 @@ async fn call(api: &Api, caller: Arc<Authenticated>, request: Request) -> Result
     // The gate counts the error code; the SOAP fault code has to pass beside it.
     let mut unreadable = None;
     let slot = &mut unreadable;
-    let serving = admitted.run(|context| async move {
+    let serve = |context: CallContext| async move {
         let request = read(&api.service, &context, request)
             .await
             .map_err(|fault| (*slot.insert(fault).detail).clone())?;
         let found = Box::pin(find(&api.service, context, &request.query)).await?;
         Ok(request.respond(found.as_ref()).into_bytes())
-    });
-    let (result, _permits) = Box::pin(serving).await;
+    };
+    let (result, permits) = Box::pin(admitted.respond(serve, Vec::<u8>::capacity)).await;
     let bytes = result.map_err(|detail| unreadable.unwrap_or_else(|| detail.into()))?;
-    Ok(xml(Bytes::from_owner(Unsent { bytes, _permits })))
+    Ok(xml(carrying(bytes, permits)))
 }
 
 async fn read(

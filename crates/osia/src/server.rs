@@ -7,9 +7,10 @@ use std::time::Duration;
 use axum::body::{Body, to_bytes};
 use axum::http::{self, HeaderValue, header};
 use axum::response::{IntoResponse as _, Response};
-use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
-use banyan_service::{Authenticated, MESSAGE_BYTES_MAX, Service};
+use banyan_service::pipeline::admission::{Arrival, Gate};
+use banyan_service::{Authenticated, CallContext, MESSAGE_BYTES_MAX, Service};
 use banyan_wire::errors::Code;
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::ErrorDetail;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use bytes::Bytes;
@@ -98,7 +99,7 @@ impl Osia {
         // Admission counts errors by their detail, which does not hold the status.
         let mut status = None;
         let failed = &mut status;
-        let serving = admitted.run(|context| async move {
+        let handler = |context: CallContext| async move {
             let (service, gate) = (self.service.clone(), Arc::clone(&self.gate));
             let request = Request {
                 memory: service.bodies().open(&caller.actor.principal).into(),
@@ -114,36 +115,23 @@ impl Osia {
                 current_uin: Default::default(),
                 digest: Default::default(),
             };
-            serve(request, body).await.map_err(|error| {
+            let response = serve(request, body).await.map_err(|error| {
                 *failed = Some(error.status);
                 error.detail
-            })
-        });
-        let (result, _permits) = serving.await;
+            })?;
+            let (head, body) = response.into_parts();
+            let bytes = to_bytes(body, usize::MAX).await;
+            bytes
+                .map(|bytes| http::Response::from_parts(head, bytes))
+                .map_err(|_| ErrorDetail::new(Code::NodeFault, "cannot write the response"))
+        };
+        let serving = admitted.respond(handler, |it: &http::Response<Bytes>| it.body().len());
+        let (result, permits) = serving.await;
         let response = result.map_err(|detail| match status {
             Some(status) => Error { status, detail },
             None => detail.into(),
         })?;
-        let (head, body) = response.into_parts();
-        let bytes = to_bytes(body, usize::MAX).await;
-        let bytes =
-            bytes.map_err(|_| ErrorDetail::new(Code::NodeFault, "cannot write the response"))?;
-        Ok(Response::from_parts(
-            head,
-            Bytes::from_owner(Unsent { bytes, _permits }).into(),
-        ))
-    }
-}
-
-/// A response body that counts towards its caller's concurrency limit until it has been sent.
-struct Unsent {
-    bytes: Bytes,
-    _permits: ResponsePermits,
-}
-
-impl AsRef<[u8]> for Unsent {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
+        Ok(response.map(|bytes| Body::from(carrying(bytes, permits))))
     }
 }
 

@@ -23,7 +23,7 @@ use crate::cluster::metrics::Metrics;
 use crate::cluster::verification::Verifications;
 use crate::person::scan::HeldScans;
 use crate::pipeline::admission::{Arrival, Gate};
-use crate::pipeline::bodies::{BUDGET_BYTES_DEFAULT, BodyBudget};
+use crate::pipeline::bodies::{BUDGET_BYTES_DEFAULT, BodyBudget, Reservation};
 use crate::pipeline::caller::{Authenticated, CallContext};
 use crate::pipeline::clock::SharedClock;
 use crate::pipeline::commands::quota::RegistrationQuota;
@@ -155,17 +155,28 @@ impl Service {
         }
     }
 
-    /// Sets how many bytes of requests the node buffers at once.
+    /// Sets how many bytes of requests and unsent responses the node buffers at once.
     #[must_use]
     pub fn with_body_budget(mut self, bytes: usize) -> Self {
         self.bodies = BodyBudget::new(bytes);
         self
     }
 
-    /// The budget through which adapters read requests.
+    /// The budget of requests and unsent responses.
     #[must_use]
     pub const fn bodies(&self) -> &BodyBudget {
         &self.bodies
+    }
+
+    /// Counts a large response against its caller while a handler builds it, because many calls may
+    /// be admitted before any of them has a response to count.
+    pub(crate) fn reserve(
+        &self,
+        context: &CallContext,
+        bytes: usize,
+    ) -> Result<Reservation, ErrorDetail> {
+        let mut reservation = self.bodies.open(&context.actor().principal);
+        reservation.grow_to(bytes).map(|()| reservation)
     }
 
     /// Serves one request through the whole pipeline. An adapter that must admit a call before it
@@ -182,10 +193,7 @@ impl Service {
         request: O,
     ) -> Result<O::Response, ErrorDetail> {
         let admitted = gate.admit(request.row(), caller, timeout, arrival)?;
-        admitted
-            .run(|context| request.execute(self, context))
-            .await
-            .0
+        admitted.run(|context| request.execute(self, context)).await
     }
 }
 

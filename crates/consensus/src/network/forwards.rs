@@ -34,12 +34,13 @@ use crate::{
 pub trait ForwardHandler: Send + Sync + 'static {
     /// Serves one call. `from` is the node that forwards it, as its certificate says; `certificate`, in DER, is what it says that its
     /// caller has shown. Neither the caller nor what it asks for has been checked.
+    /// The [`Unsent`] is kept until the answer has been sent.
     fn serve(
         &self,
         from: NodeId,
         certificate: bytes::Bytes,
         call: v1::Call,
-    ) -> BoxFuture<'static, v1::CallAnswer>;
+    ) -> BoxFuture<'static, (v1::CallAnswer, Unsent)>;
 
     /// Receives access records from a member. The default refuses them.
     fn ship(
@@ -164,7 +165,7 @@ impl forwarding_server::Forwarding for Forwarded {
         let call = forwarded
             .call
             .ok_or_else(|| Status::invalid_argument("no call is forwarded"))?;
-        let mut answer = self
+        let (mut answer, mut unsent) = self
             .handler
             .serve(NodeId(peer.node), forwarded.certificate, call)
             .await;
@@ -176,14 +177,12 @@ impl forwarding_server::Forwarding for Forwarded {
         let room = room.try_acquire_many_owned(size as u32).ok();
         if room.is_none() && size > SMALL_BYTES_MAX {
             tracing::debug!(node = peer.node, "a node is not reading its responses");
-            answer.answer = Some(unread());
+            (answer.answer, unsent) = (Some(unread()), Unsent::default());
         }
         let mut response = Response::new(wire::ForwardedAnswer {
             answer: Some(answer),
         });
-        if let Some(room) = room {
-            response.extensions_mut().insert(Unsent::from(room));
-        }
+        response.extensions_mut().insert(unsent.with(room));
         Ok(response)
     }
 }

@@ -58,16 +58,15 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relays for Relay<R, S
         if request.origin == 0 {
             request.origin = peer.node;
         }
-        let reply = match is_last_hop {
+        match is_last_hop {
             true => self.serve(request).await,
-            false => self.pass_on(request).await,
-        };
-        reply.map(Response::new)
+            false => self.pass_on(request).await.map(Response::new),
+        }
     }
 }
 
 impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
-    async fn serve(&self, request: RelayRequest) -> Result<RelayReply, Status> {
+    async fn serve(&self, request: RelayRequest) -> Result<Response<RelayReply>, Status> {
         let (origin, within) = (NodeId(request.origin), time_of(&request));
         if self.consensus.member(origin).is_none() {
             return Err(Status::permission_denied("the origin is not a member"));
@@ -76,8 +75,12 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
         let kind = match request.kind.ok_or_else(malformed)? {
             Kind::Call(it) => {
                 let call = it.call.ok_or_else(malformed)?;
-                let answer = Some(self.handler.serve(origin, it.certificate, call).await);
-                Ok(Some(relay_reply::Kind::Call(ForwardedAnswer { answer })))
+                let (answer, unsent) = self.handler.serve(origin, it.certificate, call).await;
+                let answer = Some(answer);
+                let kind = Some(relay_reply::Kind::Call(ForwardedAnswer { answer }));
+                let mut response = Response::new(RelayReply { kind });
+                response.extensions_mut().insert(unsent);
+                return Ok(response);
             }
             Kind::Vouch(it) => {
                 let reply = self.handler.vouch(origin, it).await;
@@ -100,7 +103,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
                 proposed.map(|()| None)
             }
         };
-        kind.map(|kind| RelayReply { kind })
+        kind.map(|kind| Response::new(RelayReply { kind }))
             .map_err(Status::unavailable)
     }
 

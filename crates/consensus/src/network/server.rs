@@ -22,7 +22,6 @@ use openraft::{
     storage::RaftStateMachine,
 };
 use openraft_rt::AsyncRuntime;
-use tokio::sync::OwnedSemaphorePermit;
 use tonic::{
     Request, Response, Status, Streaming, service::interceptor::InterceptedService,
     transport::Server,
@@ -209,7 +208,7 @@ where
             .http2_keepalive_interval(Some(Duration::from_secs(5)))
             // On a slow line, the response waits behind a large frame.
             .http2_keepalive_timeout(Some(Duration::from_secs(60)))
-            .layer(MapResponseLayer::new(unsent::hold::<OwnedSemaphorePermit>))
+            .layer(MapResponseLayer::new(unsent::hold))
             .add_service(service)
             .add_service(reads)
             .add_service(donations)

@@ -13,18 +13,21 @@ use banyan_domain::NodeId;
 use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
 use banyan_service::pipeline::errors;
+use banyan_service::pipeline::operation::Operation as _;
 use banyan_service::pipeline::trust::speaks_for;
-use banyan_service::{Authenticated, Service};
+use banyan_service::{Authenticated, CallContext, Service};
+use banyan_wire::compiled::Compiled as _;
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{
     CardTask, CardTaskResult, ExchangeReply, ExchangeRequest, ShipReply, ShipRequest, VouchReply,
     VouchRequest,
 };
+use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
 use bytes::Bytes;
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryFutureExt as _};
 use tokio::runtime::Handle;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -49,30 +52,30 @@ impl ForwardHandler for Forwarded {
         from: NodeId,
         certificate: Bytes,
         call: Call,
-    ) -> BoxFuture<'static, CallAnswer> {
+    ) -> BoxFuture<'static, (CallAnswer, Unsent)> {
         let (service, gate) = (self.service.clone(), Arc::clone(&self.gate));
         let authorities = Arc::clone(&self.authorities);
-        let serving = self.runtime.spawn(
-            async move {
-                let refuse = |detail| gate.refuse(FORWARDED, detail);
-                let method = call.method.ok_or_else(unknown_method).map_err(refuse)?;
-                let caller = authenticate(&service, &authorities, from, &certificate)
-                    .await
-                    .map_err(refuse)?;
-                let timeout = Some(Duration::from_millis(call.timeout_ms.into()));
-                Box::pin(service.call(&gate, caller, timeout, Arrival::Forwarded(from), method))
-                    .await
-            }
-            .map(|result| result.unwrap_or_else(Answer::Error)),
-        );
+        let serving = self.runtime.spawn(async move {
+            let refuse = |detail| gate.refuse(FORWARDED, detail);
+            let method = call.method.ok_or_else(unknown_method).map_err(refuse)?;
+            let caller = authenticate(&service, &authorities, from, &certificate)
+                .await
+                .map_err(refuse)?;
+            let timeout = Some(Duration::from_millis(call.timeout_ms.into()));
+            let admitted = gate.admit(method.row(), caller, timeout, Arrival::Forwarded(from))?;
+            let serve = |context: CallContext| method.execute(&service, context).map_ok(answered);
+            let (result, permits) =
+                Box::pin(admitted.respond(serve, CallAnswer::encoded_size)).await;
+            Ok::<_, ErrorDetail>((result?, Unsent::default().with(permits)))
+        });
         serving
-            .map(|answer| CallAnswer {
-                id: 0,
-                answer: Some(answer.unwrap_or_else(|error| {
+            .map(|joined| {
+                let result = joined.unwrap_or_else(|error| {
                     tracing::error!(%error, "a forwarded call ended without an answer");
                     let text = "internal error at the leader";
-                    Answer::Error(ErrorDetail::new(Code::OutcomeUnknown, text))
-                })),
+                    Err(ErrorDetail::new(Code::OutcomeUnknown, text))
+                });
+                result.unwrap_or_else(|detail| (answered(Answer::Error(detail)), Unsent::default()))
             })
             .boxed()
     }
@@ -116,6 +119,13 @@ impl ForwardHandler for Forwarded {
         receiving
             .map(|reply| reply.unwrap_or_else(|error| Err(error.to_string())))
             .boxed()
+    }
+}
+
+fn answered(answer: Answer) -> CallAnswer {
+    CallAnswer {
+        id: 0,
+        answer: Some(answer),
     }
 }
 

@@ -1,167 +1,197 @@
-//! The tower service that passes each gRPC request through the service's admission.
+//! Passes each gRPC request through the service's admission.
 //!
 //! It also gives the errors that tonic makes by itself (an oversized message, bytes that are no message) a code of the
 //! registry's, so that a caller never meets a status without a page to read.
 
-use std::future::Future;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use banyan_service::pipeline::admission::{Admitted, Arrival, Gate, ResponsePermits};
-use banyan_service::pipeline::limiter::{Counted, Counter};
+use banyan_service::pipeline::admission::{Admitted, Arrival, Gate};
+use banyan_service::pipeline::limiter::Counted;
 use banyan_service::pipeline::panics::contained;
 use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::transfers;
-use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::ErrorDetail;
+use bytes::Bytes;
 use futures::future::BoxFuture;
-use http::{Extensions, HeaderMap, Request, Response};
+use http::{HeaderMap, Request, Response};
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::body::Body;
-use tower::Service;
 
+use super::acceptor::Peer;
 use super::authorisation::{self, GRPC, Row};
 use super::authority::{Authenticated, IdentityFault};
 use super::callers::{Credential, Tokens};
 use super::exchange;
-use super::metered::{Metered, Moving};
+use super::messages::{self, Message};
+use super::metered::{Metered, MeteredResponse, Moving};
 use super::refusals::Refusals;
 
-/// Who sent a request; put into its extensions by the gate.
-#[derive(Debug, Clone)]
-pub struct Caller(pub Arc<Authenticated>);
-
-/// A service behind the gate.
-#[derive(Clone)]
-pub struct Gated<S> {
-    gate: Arc<Gate>,
-    tokens: Option<Arc<Tokens>>,
-    refusals: Arc<Refusals>,
-    inner: S,
+/// What serves the requests that the gate admits.
+pub(super) trait Handler: Send + Sync {
+    fn serve(&self, call: Entered) -> BoxFuture<'_, Result<Reply, ErrorDetail>>;
 }
 
-impl<S> Gated<S> {
-    pub(super) fn new(gate: Arc<Gate>, tokens: Option<Arc<Tokens>>, inner: S) -> Self {
-        Self {
-            gate,
-            tokens,
-            refusals: Arc::default(),
-            inner,
+/// An admitted request whose body has not been read.
+pub(super) struct Entered {
+    pub(super) gate: Arc<Gate>,
+    pub(super) row: &'static Row,
+    pub(super) credential: Credential,
+    pub(super) context: CallContext,
+    pub(super) request: Request<Body>,
+}
+
+/// A unary request whose message has arrived, and is not yet decoded.
+pub(super) struct Arrived {
+    pub(super) message: Bytes,
+    pub(super) context: CallContext,
+    /// A write counts towards backpressure until this is dropped.
+    pub(super) counted: Option<Counted>,
+}
+
+impl Entered {
+    /// Waits for the message of a unary request.
+    pub(super) async fn arrived(mut self) -> Result<Arrived, ErrorDetail> {
+        let began = transfers::is_transfer(self.row.name).then(Instant::now);
+        let message = messages::only(self.request).await;
+        let message = message.map_err(|status| detail_of(&status))?;
+        // The time for the body of a transfer does not count towards its deadline.
+        if let Some(began) = began {
+            self.context.postpone(began.elapsed());
         }
-    }
-}
-
-impl<S, E> Service<Request<Body>> for Gated<S>
-where
-    S: Service<Request<Body>, Response = Response<Body>, Error = E> + Clone + Send + 'static,
-    S::Future: Send + 'static,
-    E: Send + 'static,
-{
-    type Response = Response<Body>;
-    type Error = E;
-    type Future = Pin<Box<dyn Future<Output = Result<Response<Body>, E>> + Send>>;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), E>> {
-        self.inner.poll_ready(context)
-    }
-
-    fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let next = self.clone();
-        std::mem::replace(self, next).serve(request)
-    }
-}
-
-impl<S, E> Gated<S>
-where
-    S: Service<Request<Body>, Response = Response<Body>, Error = E> + Clone + Send + 'static,
-    S::Future: Send + 'static,
-    E: Send + 'static,
-{
-    /// A copy for the requests of one connection.
-    pub(super) fn for_connection(&self) -> Self {
-        Self {
-            refusals: Arc::default(),
-            ..self.clone()
-        }
-    }
-
-    /// Serves one request. The inner service must be ready.
-    pub(super) fn serve(
-        self,
-        request: Request<Body>,
-    ) -> BoxFuture<'static, Result<Response<Body>, E>> {
-        Box::pin(async move {
-            // Unlike over HTTP, only a caller who asks pays for an id and a log line.
-            let id = exchange::chosen_id(request.headers());
-            let mut response = match contained(pin!(self.admit_and_serve(request))).await {
-                Ok(response) => response?,
-                Err(detail) => errors::to_status(&detail).into_http(),
-            };
-            if let Some(id) = id {
-                let code = error_of(&response).map(|it| it.code);
-                tracing::info!(request_id = %id, code, "gRPC request");
-                exchange::set_id(response.headers_mut(), id);
-            }
-            Ok(response)
+        let caller = &self.context.actor().principal;
+        let counted = match self.row.is_single_write() {
+            true => Some(self.gate.count_write(caller)?),
+            false => None,
+        };
+        Ok(Arrived {
+            message,
+            context: self.context,
+            counted,
         })
     }
+}
 
-    async fn admit_and_serve(self, mut request: Request<Body>) -> Result<Response<Body>, E> {
-        let Self {
-            gate,
-            tokens,
-            refusals,
-            mut inner,
-        } = self;
-        let credential = Credential::of(
-            tokens.as_ref(),
-            request.extensions().get(),
-            request.headers(),
-        );
+/// What a handler responds with.
+pub(super) enum Reply {
+    /// The encoded response of a unary operation, and the limit of its size.
+    Message { bytes: Vec<u8>, bytes_max: usize },
+    /// A stream of calls, which holds permits for each call and none for itself.
+    Calls(Response<Body>),
+    /// The response of health or reflection.
+    Library(Response<Body>),
+}
+
+impl Reply {
+    fn bytes(&self) -> usize {
+        match self {
+            Self::Message { bytes, .. } => bytes.len(),
+            Self::Calls(_) | Self::Library(_) => 0,
+        }
+    }
+}
+
+/// What all gRPC connections share.
+#[derive(Clone)]
+pub(super) struct Shared {
+    pub(super) gate: Arc<Gate>,
+    pub(super) tokens: Option<Arc<Tokens>>,
+    pub(super) handler: Arc<dyn Handler>,
+}
+
+/// The handler behind the gate, for the requests of one connection.
+pub(super) struct Gated {
+    shared: Shared,
+    peer: Peer,
+    refusals: Refusals,
+}
+
+/// What admission has found out about a request.
+struct Admission {
+    row: &'static Row,
+    credential: Credential,
+    caller: Arc<Authenticated>,
+    admitted: Admitted,
+}
+
+impl Gated {
+    pub(super) fn new(shared: Shared, peer: Peer) -> Self {
+        Self {
+            shared,
+            peer,
+            refusals: Refusals::default(),
+        }
+    }
+
+    /// Serves one request.
+    pub(super) async fn serve(&self, request: Request<Body>) -> Response<Body> {
+        // Unlike over HTTP, only a caller who asks pays for an id and a log line.
+        let id = exchange::chosen_id(request.headers());
+        let served = contained(pin!(self.admit_and_run(request))).await;
+        let mut response = served.unwrap_or_else(|detail| errors::to_status(&detail).into_http());
+        if let Some(id) = id {
+            let code = error_of(&response).map(|it| it.code);
+            tracing::info!(request_id = %id, code, "gRPC request");
+            exchange::set_id(response.headers_mut(), id);
+        }
+        response
+    }
+
+    async fn admit_and_run(&self, request: Request<Body>) -> Response<Body> {
+        let tokens = self.shared.tokens.as_ref();
+        let credential = Credential::of(tokens, Some(&self.peer), request.headers());
         let credential = credential.await;
-        let (row, caller, admitted) = match admit(&gate, credential, &mut request) {
-            Ok(admitted) => admitted,
-            Err(detail) => return Ok(refusals.response(detail)),
+        let running = match admit(&self.shared.gate, credential, &request) {
+            // Boxed, so that a refusal does not allocate and copy its state.
+            Ok(admission) => Box::pin(self.run(admission, request)),
+            Err(detail) => return self.refusals.response(detail),
         };
-        if let Some(tokens) = &tokens {
-            let actor = &caller.0.actor;
-            let reservation = tokens.service.bodies().open(&actor.principal);
-            request = request.map(|it| Metered::wrap(it, reservation, row.bytes_max(actor.role)));
-        }
-        if transfers::is_transfer(row.name) {
-            request
-                .extensions_mut()
-                .insert(TransferBegan(Instant::now()));
-            request = request.map(Moving::wrap);
-        }
-        let serving = admitted.run(|context| async move {
-            let extensions = request.extensions_mut();
-            if row.is_single_write() {
-                extensions.insert(gate.writes.clone());
+        running.await
+    }
+
+    async fn run(&self, admission: Admission, request: Request<Body>) -> Response<Body> {
+        let Shared { gate, handler, .. } = &self.shared;
+        let Admission {
+            row,
+            credential,
+            caller,
+            admitted,
+        } = admission;
+        let serve = |context: CallContext| {
+            let (head, body) = request.into_parts();
+            let reservation = gate.bodies.open(&caller.actor.principal);
+            let mut body = Metered::wrap(body, reservation, row.bytes_max(caller.actor.role));
+            if transfers::is_transfer(row.name) {
+                body = Moving::wrap(body);
             }
-            extensions.insert(context.deadline());
-            extensions.insert(context);
-            extensions.insert(caller);
-            extensions.insert(gate);
-            let response = inner.call(request).await;
-            match response.as_ref().ok().and_then(error_of) {
-                Some(detail) => Err(detail),
-                None => Ok(response),
-            }
-        });
-        let (mut response, permits) = match serving.await {
-            (Ok(response), permits) => (response?, permits),
-            (Err(detail), _) => return Ok(errors::to_status(&detail).into_http()),
+            handler.serve(Entered {
+                gate: Arc::clone(gate),
+                row,
+                credential,
+                context,
+                request: Request::from_parts(head, body),
+            })
         };
-        // A stream of calls holds a permit for each call, and none for itself.
-        let unsent = response
-            .extensions_mut()
-            .remove::<Unsent<ResponsePermits>>();
-        Ok(unsent.unwrap_or_else(|| permits.into()).held_by(response))
+        let (reply, permits) = admitted.respond(serve, Reply::bytes).await;
+        match reply {
+            Ok(Reply::Message { bytes, bytes_max }) => {
+                let message = Ok(Message { bytes, permits });
+                messages::response(futures::stream::iter([message]), bytes_max)
+            }
+            Ok(Reply::Calls(response)) => response,
+            Ok(Reply::Library(response)) => response.map(|body| {
+                Body::new(MeteredResponse {
+                    body,
+                    budget: gate.bodies.clone(),
+                    caller: caller.actor.principal.clone(),
+                    permits: Some(permits),
+                })
+            }),
+            Err(detail) => errors::to_status(&detail).into_http(),
+        }
     }
 }
 
@@ -169,8 +199,8 @@ where
 fn admit(
     gate: &Arc<Gate>,
     credential: Result<Credential, ErrorDetail>,
-    request: &mut Request<Body>,
-) -> Result<(&'static Row, Caller, Admitted), ErrorDetail> {
+    request: &Request<Body>,
+) -> Result<Admission, ErrorDetail> {
     let path = request.uri().path();
     let row = authorisation::find(GRPC, path);
     let refuse = |detail| gate.refuse(row.map_or("unknown", |row| row.name), detail);
@@ -179,27 +209,13 @@ fn admit(
     let row = row.ok_or_else(|| refuse(unknown_method()))?;
     let timeout = time_allowed(request.headers()).map_err(refuse)?;
     let admitted = gate.admit(row, Arc::clone(&caller), timeout, Arrival::Unread)?;
-    request.extensions_mut().insert(credential);
-    Ok((row, Caller(caller), admitted))
+    Ok(Admission {
+        row,
+        credential,
+        caller,
+        admitted,
+    })
 }
-
-/// The context of an admitted request whose body has arrived. A write counts towards backpressure
-/// until the guard is dropped.
-pub(crate) fn context_of(
-    extensions: &Extensions,
-) -> Result<(CallContext, Option<Counted>), Status> {
-    let missing = || errors::to_status(&identity_detail(IdentityFault::Missing));
-    let context = extensions.get::<CallContext>().ok_or_else(missing)?;
-    let mut context = context.clone();
-    if let Some(TransferBegan(began)) = extensions.get() {
-        context.postpone(began.elapsed());
-    }
-    Ok((context, extensions.get().map(Counter::count)))
-}
-
-/// When the headers of a transfer arrived. The time for its body does not count towards its deadline.
-#[derive(Clone)]
-struct TransferBegan(Instant);
 
 pub(crate) fn unknown_method() -> ErrorDetail {
     ErrorDetail::new(Code::MethodUnknown, "this node does not serve the method")
@@ -221,12 +237,18 @@ pub fn identity_detail(fault: IdentityFault) -> ErrorDetail {
 }
 
 /// The error in a response's headers, if any. A status without one of our codes gets one.
-fn error_of(response: &Response<Body>) -> Option<ErrorDetail> {
+pub(super) fn error_of(response: &Response<Body>) -> Option<ErrorDetail> {
     let status = Status::from_header_map(response.headers())
         .filter(|status| status.code() != tonic::Code::Ok)?;
-    let ours = errors::from_status(&status).filter(|detail| detail.known_code().is_some());
     // The health protocol requires a plain NOT_FOUND for an unknown service.
-    ours.or_else(|| (status.code() != tonic::Code::NotFound).then(|| foreign_detail(&status)))
+    let is_plain = status.code() == tonic::Code::NotFound && status.details().is_empty();
+    (!is_plain).then(|| detail_of(&status))
+}
+
+/// The error that a status carries, or one that stands for it.
+pub(super) fn detail_of(status: &Status) -> ErrorDetail {
+    let ours = errors::from_status(status).filter(|detail| detail.known_code().is_some());
+    ours.unwrap_or_else(|| foreign_detail(status))
 }
 
 /// An error that tonic made by itself. Its text is not passed on: it may quote the request.

@@ -22,7 +22,7 @@ use tower::util::MapResponseLayer;
 
 use super::acceptor::Connection;
 use super::callers::Tokens;
-use super::gate::Gated;
+use super::gate::Shared;
 
 /// What the edge serves.
 pub struct GrpcParts<H: Health> {
@@ -55,8 +55,12 @@ pub(crate) async fn serve<H: Health>(
     });
     let health = Routes::new(health.named_layer(parts.health)).prepare();
     let service = Arc::new(parts.service);
-    let service = Gated::new(parts.gate, tokens, router::Router { service, health });
-    connections::serve(service, connections, stop).await;
+    let shared = Shared {
+        gate: parts.gate,
+        tokens,
+        handler: Arc::new(router::Router { service, health }),
+    };
+    connections::serve(shared, connections, stop).await;
 }
 
 /// Both versions of reflection. Built at the first call, because building them slows the start.

@@ -1,11 +1,15 @@
-//! Watches the body of a gRPC request: counts it towards the node's budget, and ends a stalled one.
+//! Counts gRPC bodies towards the node's budget, and ends a stalled upload.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use banyan_service::pipeline::bodies::{Reservation, check_size};
+use banyan_domain::Principal;
+use banyan_service::pipeline::admission::ResponsePermits;
+use banyan_service::pipeline::bodies::{BodyBudget, Reservation, check_size};
+use banyan_service::pipeline::operation::Effect;
 use banyan_wire::errors::{self, Code};
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::ErrorDetail;
 use bytes::Bytes;
 use hyper::body::Frame;
@@ -13,8 +17,7 @@ use tokio::time::{Instant, Sleep, sleep};
 use tonic::Status;
 use tonic::body::Body;
 
-/// A flag byte and the length.
-const PREFIX_BYTES: usize = 5;
+use super::messages::PREFIX_BYTES;
 
 /// The decoder keeps its buffer, so the largest message so far counts until the request ends.
 pub(super) struct Metered {
@@ -73,6 +76,43 @@ impl hyper::body::Body for Metered {
             return Poll::Ready(Some(Err(errors::to_status(&detail))));
         }
         Poll::Ready(frame)
+    }
+}
+
+/// A response that a library encodes. Each frame counts until it has been sent.
+pub(super) struct MeteredResponse {
+    pub(super) body: Body,
+    pub(super) budget: BodyBudget,
+    pub(super) caller: Principal,
+    /// They go with the first frame, because a stream may then be silent for hours.
+    pub(super) permits: Option<ResponsePermits>,
+}
+
+impl hyper::body::Body for MeteredResponse {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let frame = match ready!(Pin::new(&mut self.body).poll_frame(context)) {
+            Some(Ok(frame)) => frame,
+            ended => return Poll::Ready(ended),
+        };
+        let size = frame.data_ref().map_or(0, Bytes::len);
+        let counted = match self.budget.respond(&self.caller, size, Effect::Reads) {
+            Ok(memory) => {
+                let permits = (memory, self.permits.take());
+                Ok(frame.map_data(|bytes| carrying(bytes, permits)))
+            }
+            Err(detail) => Err(errors::to_status(&detail)),
+        };
+        Poll::Ready(Some(counted))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
     }
 }
 

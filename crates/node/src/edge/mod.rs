@@ -10,6 +10,7 @@ pub mod gate;
 pub mod grpc;
 pub mod http;
 mod issuers;
+mod messages;
 mod metered;
 mod refusals;
 pub mod tls;

@@ -427,6 +427,7 @@ impl Node {
                     .filter(|_| !consensus.is_cut_off())
             }),
             writes: Counter::default(),
+            bodies: service.bodies().clone(),
             places: ConcurrencyLimiter::new(limits.requests_in_flight_max()),
             // A client needs one on each connection.
             streams: ConcurrencyLimiter::new(limits.connections_max()),

@@ -315,6 +315,8 @@ pub(crate) async fn get_card_images(
         request.positions.is_empty() || request.positions.contains(&position.code())
     });
     let store = store(service)?;
+    let most = IMAGE_BYTES_PER_CALL.min(wanted.len() * image::BYTES_MAX);
+    let _memory = service.reserve(context, most)?;
     let (mut images, mut remaining, mut bytes) = (Vec::new(), Vec::new(), 0);
     for (position, hash) in wanted {
         if bytes + image::BYTES_MAX > IMAGE_BYTES_PER_CALL {

@@ -34,6 +34,7 @@ pub(crate) async fn get_persons(
     let purpose = faults.purpose(&request.purpose);
     let pins = numbers(&mut faults, &request.pins);
     let purpose = faults.none(purpose)?.flatten();
+    let _memory = service.reserve(context, pins.len() * size_of::<PersonAnswer>())?;
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;

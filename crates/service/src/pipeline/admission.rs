@@ -7,10 +7,12 @@ use banyan_domain::{NodeId, Principal, Role};
 use banyan_wire::errors::Code;
 use banyan_wire::transfers;
 use banyan_wire::v1::ErrorDetail;
+use futures::FutureExt as _;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::bodies::{BodyBudget, Reservation};
 use super::limiter::{ConcurrencyLimiter, Counted, Counter, Permit};
 use super::panics::contained;
 use crate::access::refusals::Refusals;
@@ -33,8 +35,8 @@ pub const HEALTH_CHECK: &str = "HealthCheck";
 pub enum Arrival {
     /// From a client, with its request.
     Direct,
-    /// From a client whose request is not read yet. The adapter adds a write to [`Gate::writes`]
-    /// once it has the request.
+    /// From a client whose request is not read yet. The adapter passes a write to
+    /// [`Gate::count_write`] once it has the request.
     Unread,
     /// From another node.
     Forwarded(NodeId),
@@ -52,6 +54,8 @@ pub struct Gate {
     pub streams: ConcurrencyLimiter,
     /// For the calls that each other node forwards: one speaks for many principals, who could take all places together.
     pub forwarded: ConcurrencyLimiter<NodeId>,
+    /// For requests and unsent responses. It is the service's budget.
+    pub bodies: BodyBudget,
     /// Looks whether there is room for a write.
     pub room: BackpressureCheck,
     /// Writes of one command that are being served. One counts once its message is here: a caller who sends none takes no room from others.
@@ -80,22 +84,14 @@ pub struct Pass {
 }
 
 /// Permits held until the response is sent, which applies backpressure to slow clients.
+#[derive(Default)]
 pub struct ResponsePermits {
     /// Among the calls that the node serves at one time, unless the call was refused.
     pub place: Option<Permit>,
     /// Among the calls of one stream, if it came on a stream of calls.
     pub turn: Option<OwnedSemaphorePermit>,
-}
-
-impl Pass {
-    /// The call has been served; its answer may go.
-    #[must_use]
-    pub fn served(self) -> ResponsePermits {
-        ResponsePermits {
-            place: Some(self.place),
-            turn: None,
-        }
-    }
+    /// Of the byte budget, unless the response is small.
+    pub memory: Option<Reservation>,
 }
 
 impl Gate {
@@ -226,11 +222,8 @@ impl Gate {
         let principal = &caller.actor.principal;
         // Before the request is read: to parse, to check and to encode what is refused in the end would take the time of what is admitted. Whether it is
         // a dry run is not known yet; that waits as well.
-        if row.is_single_write()
-            && let Some(retry_after) = (self.room)(self.writes_ahead_of(principal))
-        {
-            let text = "too many proposals are waiting";
-            return Err(ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after));
+        if row.is_single_write() {
+            self.check_room(principal)?;
         }
         // An overloaded node must not look dead, or lock out those who can help it.
         let place = if caller.actor.role == Role::Operator || row.name == HEALTH_CHECK {
@@ -257,6 +250,22 @@ impl Gate {
             place,
             _counted: None,
             _forwarded: None,
+        })
+    }
+
+    /// Counts an [unread](Arrival::Unread) write whose message has now arrived.
+    ///
+    /// # Errors
+    /// The queue has filled since its admission. Consensus would refuse it too, but only after it
+    /// had been decoded and checked.
+    pub fn count_write(&self, principal: &Principal) -> Result<Counted, ErrorDetail> {
+        self.check_room(principal).map(|()| self.writes.count())
+    }
+
+    fn check_room(&self, principal: &Principal) -> Result<(), ErrorDetail> {
+        (self.room)(self.writes_ahead_of(principal)).map_or(Ok(()), |retry_after| {
+            let text = "too many proposals are waiting";
+            Err(ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after))
         })
     }
 
@@ -315,10 +324,21 @@ pub struct Admitted {
 }
 
 impl Admitted {
-    /// Runs the call until its deadline and records its metrics.
-    pub async fn run<T, F: Future<Output = Result<T, ErrorDetail>>>(
+    /// Runs a call whose result stays on this node, until its deadline, and records its metrics.
+    pub fn run<T, F: Future<Output = Result<T, ErrorDetail>>>(
         self,
         handler: impl FnOnce(CallContext) -> F,
+    ) -> impl Future<Output = Result<T, ErrorDetail>> {
+        self.respond(handler, |_| 0)
+            .map(|(result, _permits)| result)
+    }
+
+    /// Like [`Self::run`], for a response that will be sent. Its `bytes` count against the caller
+    /// for as long as the permits are held. A read whose response does not fit is refused.
+    pub async fn respond<T, F: Future<Output = Result<T, ErrorDetail>>>(
+        self,
+        handler: impl FnOnce(CallContext) -> F,
+        bytes: fn(&T) -> usize,
     ) -> (Result<T, ErrorDetail>, ResponsePermits) {
         let handler = std::pin::pin!(handler(self.context));
         let result = match tokio::time::timeout_at(self.pass.cut_off, contained(handler)).await {
@@ -328,13 +348,24 @@ impl Admitted {
             Err(_) => Err(timed_out(self.effect)),
         };
         drop(self.in_flight);
+        let size = result.as_ref().map_or(0, bytes);
+        let caller = self.pass.place.owner();
+        let (result, memory) = match self.gate.bodies.respond(caller, size, self.effect) {
+            Ok(memory) => (result, memory),
+            Err(detail) => (Err(detail), None),
+        };
         let took = self
             .gate
             .clock
             .monotonic()
             .saturating_duration_since(self.begun);
         self.gate.count(self.name, result.as_ref().err(), took);
-        (result, self.pass.served())
+        let permits = ResponsePermits {
+            place: Some(self.pass.place),
+            turn: None,
+            memory,
+        };
+        (result, permits)
     }
 }
 

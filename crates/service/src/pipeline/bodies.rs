@@ -1,4 +1,4 @@
-//! One byte budget for the requests that all adapters buffer.
+//! One byte budget for the requests and the unsent responses of all adapters.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -13,9 +13,11 @@ use bytes::Bytes;
 use http_body::Body;
 use tokio::time::{Instant, timeout_at};
 
+use crate::pipeline::operation::Effect;
+
 /// The budget of a node without `storage.memory_budget`.
 pub const BUDGET_BYTES_DEFAULT: usize = 128 << 20;
-/// This much of each request is not counted, so that a full budget refuses only large requests. The
+/// This much of each message is not counted, so that a full budget refuses only large ones. The
 /// limits on connections and calls bound the sum.
 const FREE_BYTES: usize = 16 << 10;
 const RETRY: Duration = Duration::from_millis(200);
@@ -26,11 +28,23 @@ const RETRY: Duration = Duration::from_millis(200);
 pub struct BodyBudget(Arc<Mutex<Shares>>);
 
 struct Shares {
-    free: usize,
+    limit: usize,
+    /// Only the responses to writes can take this above the limit.
+    used: usize,
     held: BTreeMap<Principal, usize>,
 }
 
-/// The share of one request, until it is dropped.
+impl Shares {
+    fn free(&self) -> usize {
+        self.limit.saturating_sub(self.used)
+    }
+
+    fn held_by(&self, caller: &Principal) -> usize {
+        self.held.get(caller).copied().unwrap_or(0)
+    }
+}
+
+/// The share of one request or response, until it is dropped.
 pub struct Reservation {
     budget: BodyBudget,
     caller: Principal,
@@ -42,7 +56,8 @@ impl BodyBudget {
     #[must_use]
     pub fn new(bytes: usize) -> Self {
         Self(Arc::new(Mutex::new(Shares {
-            free: bytes,
+            limit: bytes,
+            used: 0,
             held: BTreeMap::new(),
         })))
     }
@@ -95,9 +110,49 @@ impl BodyBudget {
         Ok(Bytes::from_owner(buffer))
     }
 
+    /// Counts a response until the result is dropped. A small one needs no reservation.
+    ///
+    /// The response to a write is never refused, because it holds the outcome; see
+    /// [`Self::check_overdraft`]. A response counts for at most half of the budget, so that the
+    /// largest export can still be sent.
+    ///
+    /// # Errors
+    /// The response is to a read, and the caller's share is used up.
+    pub fn respond(
+        &self,
+        caller: &Principal,
+        bytes: usize,
+        effect: Effect,
+    ) -> Result<Option<Reservation>, ErrorDetail> {
+        if bytes <= FREE_BYTES {
+            return Ok(None);
+        }
+        let counted = (bytes - FREE_BYTES).min(self.shares().limit / 2);
+        let mut reservation = self.open(caller);
+        reservation.grow_by(counted, effect == Effect::Writes)?;
+        Ok(Some(reservation))
+    }
+
+    /// Refuses a write before it runs if its caller is far beyond its share.
+    ///
+    /// # Errors
+    /// The caller holds more than twice what is free.
+    pub fn check_overdraft(&self, caller: &Principal) -> Result<(), ErrorDetail> {
+        let shares = self.shares();
+        if shares.held_by(caller) / 2 > shares.free() {
+            return Err(used_up());
+        }
+        Ok(())
+    }
+
     fn shares(&self) -> MutexGuard<'_, Shares> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn used_up() -> ErrorDetail {
+    let text = "node or caller limit of buffered bytes reached; unread responses count towards it";
+    ErrorDetail::new(Code::Overloaded, text).with_retry_after(RETRY)
 }
 
 /// Refuses a request above its operation's limit.
@@ -113,22 +168,24 @@ pub fn check_size(bytes: usize, bytes_max: usize) -> Result<(), ErrorDetail> {
 }
 
 impl Reservation {
-    /// Covers a request of this size, unless it covers a larger one already.
+    /// Covers a message of this size, unless it covers a larger one already.
     ///
     /// # Errors
     /// The caller's share is used up.
     pub fn grow_to(&mut self, bytes: usize) -> Result<(), ErrorDetail> {
-        let more = bytes.saturating_sub(FREE_BYTES + self.bytes);
+        self.grow_by(bytes.saturating_sub(FREE_BYTES + self.bytes), false)
+    }
+
+    fn grow_by(&mut self, more: usize, may_overdraw: bool) -> Result<(), ErrorDetail> {
         if more == 0 {
             return Ok(());
         }
         let mut shares = self.budget.shares();
-        let own = shares.held.get(&self.caller).copied().unwrap_or(0) + more;
-        if own > shares.free {
-            let text = "node or caller limit of buffered request bytes reached";
-            return Err(ErrorDetail::new(Code::Overloaded, text).with_retry_after(RETRY));
+        let own = shares.held_by(&self.caller) + more;
+        if own > shares.free() && !may_overdraw {
+            return Err(used_up());
         }
-        shares.free -= more;
+        shares.used += more;
         shares.held.insert(self.caller.clone(), own);
         self.bytes += more;
         Ok(())
@@ -141,7 +198,7 @@ impl Drop for Reservation {
             return;
         }
         let mut shares = self.budget.shares();
-        shares.free += self.bytes;
+        shares.used -= self.bytes;
         let own = shares.held.remove(&self.caller).unwrap_or(0);
         if own > self.bytes {
             shares.held.insert(self.caller.clone(), own - self.bytes);
@@ -178,5 +235,24 @@ mod tests {
         assert!(small.grow_to(FREE_BYTES).is_ok());
         drop(held);
         assert_eq!(fill("h").len(), 32);
+    }
+
+    #[test]
+    fn unsent_responses_refuse_reads_and_further_writes_but_never_an_outcome() {
+        let budget = BodyBudget::new(64 << 20);
+        let [caller, other] = ["a", "b"].map(|it| Principal::new(it).unwrap());
+        let respond = |caller, effect| budget.respond(caller, (1 << 20) + FREE_BYTES, effect);
+        let mut unsent =
+            Vec::from_iter(std::iter::from_fn(|| respond(&caller, Effect::Reads).ok()));
+        assert_eq!(unsent.len(), 32);
+        assert!(respond(&other, Effect::Reads).is_ok());
+        assert!(budget.respond(&caller, FREE_BYTES, Effect::Reads).is_ok());
+        while budget.check_overdraft(&caller).is_ok() {
+            unsent.push(respond(&caller, Effect::Writes).unwrap());
+        }
+        assert_eq!(unsent.len(), 43);
+        assert!(budget.check_overdraft(&other).is_ok());
+        drop(unsent);
+        assert!(budget.respond(&caller, 1 << 30, Effect::Reads).is_ok());
     }
 }

@@ -57,6 +57,12 @@ pub struct Permit<K: Ord = Principal> {
     whose: K,
 }
 
+impl<K: Ord> Permit<K> {
+    pub(crate) const fn owner(&self) -> &K {
+        &self.whose
+    }
+}
+
 impl<K: Ord> Drop for Permit<K> {
     fn drop(&mut self) {
         let mut shares = self.taken.shares();

@@ -292,8 +292,10 @@ fn execute_routed(
         // The adapter's buffer is gone by now, and the decoded request has taken its place.
         let (actor, bytes) = (context.actor(), method.encoded_size());
         check_size(bytes, method.row().bytes_max(actor.role) + FRAME_BYTES)?;
-        let mut reservation = service.bodies().open(&actor.principal);
-        reservation.grow_to(bytes)?;
+        if method.row().effect == Effect::Writes {
+            service.bodies().check_overdraft(&actor.principal)?;
+        }
+        let _memory = service.reserve(&context, bytes)?;
         if let Some(office) = &context.office {
             fill_office(&mut method, office);
         }

@@ -1,19 +1,17 @@
 //! The gate before a service that the tests make up.
 
-use std::convert::Infallible;
+use std::pin::Pin;
 use std::sync::Mutex;
 
 use banyan_domain::{Actor, NodeId, Principal, Role};
 use banyan_service::cluster::metrics::Metrics;
 use banyan_service::pipeline::admission::BackpressureCheck;
+use banyan_service::pipeline::bodies::BodyBudget;
 use banyan_service::pipeline::clock::Clock;
-use banyan_service::pipeline::limiter::ConcurrencyLimiter;
-use tokio::time::Instant;
+use banyan_service::pipeline::limiter::{ConcurrencyLimiter, Counter};
 use tokio_util::sync::CancellationToken;
-use tower::ServiceExt as _;
 
 use super::*;
-use crate::edge::acceptor::Peer;
 
 /// A clock that shows what a test sets.
 struct Shown(Mutex<i64>);
@@ -36,6 +34,7 @@ fn gate_with(places: usize, room: BackpressureCheck) -> Arc<Gate> {
     Arc::new(Gate {
         room,
         writes: Counter::default(),
+        bodies: BodyBudget::new(8 << 20),
         places: ConcurrencyLimiter::new(places),
         streams: ConcurrencyLimiter::new(places),
         forwarded: ConcurrencyLimiter::new(places),
@@ -79,7 +78,9 @@ fn request(path: &str, peer: Peer, timeout: Option<&str>) -> Request<Body> {
     if let Some(timeout) = timeout {
         request = request.header("grpc-timeout", timeout);
     }
-    let mut request = request.body(Body::empty()).unwrap();
+    // One empty message.
+    let body = Body::new(axum::body::Body::from(vec![0_u8; 5]));
+    let mut request = request.body(body).unwrap();
     request.extensions_mut().insert(peer);
     request
 }
@@ -92,27 +93,46 @@ fn code(answer: &Response<Body>) -> Option<Code> {
     errors::from_status(&status)?.known_code()
 }
 
-/// Calls a service that answers with `answer` through the gate.
-async fn call<F>(gate: &Arc<Gate>, answer: impl Fn() -> F, request: Request<Body>) -> Response<Body>
-where
-    F: Future<Output = Response<Body>> + Send + 'static,
-{
-    let answer = answer();
-    let answer = Arc::new(Mutex::new(Some(answer)));
-    let service = tower::service_fn(move |_: Request<Body>| {
-        let answer = answer.lock().unwrap().take().unwrap();
-        async move { Ok::<_, Infallible>(answer.await) }
-    });
-    let gated = Gated::new(Arc::clone(gate), None, service);
-    gated.oneshot(request).await.unwrap()
+type Responding = BoxFuture<'static, Result<Reply, ErrorDetail>>;
+type Respond = fn(Entered) -> Responding;
+
+impl Handler for Respond {
+    fn serve(&self, call: Entered) -> BoxFuture<'_, Result<Reply, ErrorDetail>> {
+        (*self)(call)
+    }
 }
 
-async fn at_once() -> Response<Body> {
-    Response::new(Body::empty())
+/// Calls a handler through the gate, as the peer in the request's extensions.
+async fn call(gate: &Arc<Gate>, respond: Respond, mut request: Request<Body>) -> Response<Body> {
+    let shared = Shared {
+        gate: Arc::clone(gate),
+        tokens: None,
+        handler: Arc::new(respond),
+    };
+    let gated = Gated::new(shared, request.extensions_mut().remove().unwrap());
+    gated.serve(request).await
 }
 
-async fn never() -> Response<Body> {
-    std::future::pending().await
+fn message(bytes: Vec<u8>) -> Reply {
+    let bytes_max = usize::MAX;
+    Reply::Message { bytes, bytes_max }
+}
+
+fn at_once(_: Entered) -> Responding {
+    Box::pin(std::future::ready(Ok(message(b"a".to_vec()))))
+}
+
+fn never(_: Entered) -> Responding {
+    Box::pin(std::future::pending())
+}
+
+/// Reads the message after the other requests of a test have been admitted, and never responds.
+fn reads(entered: Entered) -> Responding {
+    Box::pin(async move {
+        tokio::task::yield_now().await;
+        let _arrived = entered.arrived().await?;
+        std::future::pending().await
+    })
 }
 
 #[tokio::test]
@@ -155,8 +175,7 @@ async fn past_the_bound_a_request_is_refused_with_a_hint_and_later_ones_are_serv
 #[tokio::test]
 async fn an_answer_keeps_its_place_until_its_bytes_have_left() {
     let gate = gate(1);
-    let answer = async || Response::new(Body::new(axum::body::Body::from("an answer")));
-    let read = || call(&gate, answer, request(READ, centre(i64::MAX), None));
+    let read = || call(&gate, at_once, request(READ, centre(i64::MAX), None));
     let mut body = read().await.into_body();
     assert_eq!(code(&read().await), Some(Code::Overloaded));
     let frame =
@@ -165,8 +184,28 @@ async fn an_answer_keeps_its_place_until_its_bytes_have_left() {
     drop(body);
     // With the connection, which has not written it yet.
     assert_eq!(code(&read().await), Some(Code::Overloaded));
-    assert_eq!(frame.into_data().unwrap(), "an answer");
+    assert_eq!(frame.into_data().unwrap(), "\0\0\0\0\x01a");
     assert_eq!(code(&read().await), None);
+}
+
+#[tokio::test]
+async fn of_calls_admitted_together_only_those_respond_that_fit_their_callers_share() {
+    let gate = gate(64);
+    let large: Respond = |_| {
+        Box::pin(async {
+            tokio::task::yield_now().await;
+            Ok(message(vec![0; 1 << 20]))
+        })
+    };
+    let ask = |path| call(&gate, large, request(path, centre(i64::MAX), None));
+    let unread = futures::future::join_all([READ; 16].map(ask)).await;
+    let refused = unread
+        .iter()
+        .filter(|it| code(it) == Some(Code::Overloaded));
+    assert_eq!(refused.count(), 12, "half of 8 MiB holds four");
+    assert_eq!(code(&ask(SUBMIT).await), None, "an outcome is always sent");
+    drop(unread);
+    assert_eq!(code(&ask(READ).await), None);
 }
 
 #[tokio::test]
@@ -220,18 +259,17 @@ async fn writes_being_served_count_for_the_room_until_they_end() {
     assert_eq!(code(&unread), Some(Code::OutcomeUnknown));
     assert_eq!(code(&second), None);
 
-    let handled = Gated::new(
-        Arc::clone(&gate),
-        None,
-        tower::service_fn(|request: Request<Body>| async move {
-            // As every service begins.
-            let _context = context_of(request.extensions()).unwrap();
-            Ok::<_, Infallible>(never().await)
-        }),
+    // Both are admitted, and the second is refused when its message arrives.
+    let (late, refused) = tokio::join!(call(&gate, reads, write()), call(&gate, reads, write()));
+    let codes = [code(&late), code(&refused)];
+    assert!(codes.contains(&Some(Code::OutcomeUnknown)) && codes.contains(&Some(Code::Overloaded)));
+    let row = authorisation::find(GRPC, SUBMIT).unwrap();
+    let served = gate.enter(row, &numbered(Role::Centre, 0), None).unwrap();
+    assert_eq!(
+        code(&call(&gate, at_once, write()).await),
+        Some(Code::Overloaded)
     );
-    let (late, refused) = tokio::join!(handled.oneshot(write()), call(&gate, at_once, write()));
-    assert_eq!(code(&late.unwrap()), Some(Code::OutcomeUnknown));
-    assert_eq!(code(&refused), Some(Code::Overloaded));
+    drop(served);
     assert_eq!(code(&call(&gate, at_once, write()).await), None);
 }
 

@@ -14,8 +14,9 @@ use banyan_service::pipeline::admission::{Arrival, Gate, ResponsePermits};
 use banyan_service::pipeline::limiter::Permit;
 use banyan_service::pipeline::operation::Operation;
 use banyan_service::{CallContext, Service};
+use banyan_wire::bounded;
+use banyan_wire::compiled::Reader;
 use banyan_wire::errors::{self, Code};
-use banyan_wire::unsent::Unsent;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, ErrorDetail};
@@ -25,10 +26,11 @@ use prost::encoding;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tokio_util::sync::{PollSemaphore, WaitForCancellationFutureOwned};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Status, Streaming};
 
 use crate::edge::callers::Credential;
-use crate::edge::gate::{Caller, unknown_method};
+use crate::edge::gate::{Entered, detail_of, unknown_method};
+use crate::edge::messages::{self, Message};
 
 /// Calls of one stream that are under way, from when they are read until their answers have been sent. Further ones stay in the stream's
 /// flow-control window.
@@ -53,56 +55,39 @@ pub(super) struct Calls {
     stop: Pin<Box<WaitForCancellationFutureOwned>>,
     turns: PollSemaphore,
     /// Each on a task of its own, so that it ends at its deadline whether or not the client reads.
-    running: JoinSet<(ResponsePermits, Vec<u8>)>,
+    running: JoinSet<Message>,
     /// Answers to calls that the gate did not let in: they need no task.
-    refused: VecDeque<(ResponsePermits, Vec<u8>)>,
-    /// Of the answers that are on their way.
-    unsent: Unsent<ResponsePermits>,
+    refused: VecDeque<Message>,
     /// Of the stream itself.
     _place: Permit,
 }
 
 impl Calls {
     /// Over a request that has passed the gate.
-    pub(super) fn of(
-        service: Arc<Service>,
-        request: Request<Streaming<Call>>,
-    ) -> Result<Response<Self>, Status> {
-        let extensions = request.extensions();
-        let (Some(gate), Some(Caller(caller)), Some(credential)) = (
-            extensions.get::<Arc<Gate>>(),
-            extensions.get::<Caller>(),
-            extensions.get::<Credential>(),
-        ) else {
-            let detail = ErrorDetail::new(Code::IdentityMissing, "the request carries no identity");
-            return Err(errors::to_status(&detail));
-        };
-        let (gate, credential) = (Arc::clone(gate), credential.clone());
-        let place = gate
-            .streams
-            .take(&caller.actor.principal, gate.clock.monotonic());
+    pub(super) fn of(service: Arc<Service>, call: Entered) -> Result<Self, ErrorDetail> {
+        let incoming = messages::incoming::<Call>(call.request, |bytes| {
+            bounded::decode(Reader::copying(&bytes))
+        });
+        let incoming = incoming.map_err(|status| detail_of(&status))?;
+        let (gate, caller) = (call.gate, &call.context.actor().principal);
+        let place = gate.streams.take(caller, gate.clock.monotonic());
         let place = place.map_err(|retry_after| {
             let text = "node or caller limit of open streams reached";
-            let detail = ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after);
-            errors::to_status(&detail)
+            ErrorDetail::new(Code::Overloaded, text).with_retry_after(retry_after)
         })?;
-        let unsent = Unsent::default();
-        let mut response = Response::new(Self {
+        Ok(Self {
             service,
             stop: Box::pin(gate.stop.clone().cancelled_owned()),
             gate,
-            credential,
-            incoming: request.into_inner(),
+            credential: call.credential,
+            incoming,
             open: true,
             failure: None,
             turns: PollSemaphore::new(Arc::new(Semaphore::new(CALLS_IN_FLIGHT_MAX))),
             running: JoinSet::new(),
             refused: VecDeque::new(),
-            unsent: unsent.clone(),
             _place: place,
-        });
-        response.extensions_mut().insert(unsent);
-        Ok(response)
+        })
     }
 
     /// Begins the calls that have arrived, up to the bound.
@@ -140,16 +125,20 @@ impl Calls {
         match admitted {
             Ok(admitted) => {
                 let service = Arc::clone(&self.service);
-                let run = admitted.run(move |context| serve(service, context, call));
+                let handler = move |context: CallContext| serve(service, context, call);
+                let run = admitted.respond(handler, Vec::<u8>::len);
                 // Boxed, because spawning would copy its kilobytes several times.
                 self.running
                     .spawn(Box::pin(run).map(move |(served, permits)| {
-                        (ResponsePermits { turn, ..permits }, numbered(id, served))
+                        numbered(id, served, ResponsePermits { turn, ..permits })
                     }));
             }
             Err(detail) => {
-                let permits = ResponsePermits { place: None, turn };
-                self.refused.push_back((permits, numbered(id, Err(detail))));
+                let permits = ResponsePermits {
+                    turn,
+                    ..ResponsePermits::default()
+                };
+                self.refused.push_back(numbered(id, Err(detail), permits));
             }
         }
     }
@@ -179,14 +168,14 @@ fn serve(
 }
 
 /// The encoded `CallAnswer` for the call of this number.
-fn numbered(id: u64, served: Result<Vec<u8>, ErrorDetail>) -> Vec<u8> {
-    let mut answer = served.unwrap_or_else(|detail| Answer::Error(detail).encoded(FRAME_BYTES));
-    encoding::uint64::encode(ID, &id, &mut answer);
-    answer
+fn numbered(id: u64, served: Result<Vec<u8>, ErrorDetail>, permits: ResponsePermits) -> Message {
+    let mut bytes = served.unwrap_or_else(|detail| Answer::Error(detail).encoded(FRAME_BYTES));
+    encoding::uint64::encode(ID, &id, &mut bytes);
+    Message { bytes, permits }
 }
 
 impl Stream for Calls {
-    type Item = Result<Vec<u8>, Status>;
+    type Item = Result<Message, Status>;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let this = self.get_mut();
@@ -197,16 +186,12 @@ impl Stream for Calls {
         let joined = this.running.poll_join_next(context);
         // Answers of calls that were served go first; there are fewer of them.
         if !matches!(joined, Poll::Ready(Some(_)))
-            && let Some((held, answer)) = this.refused.pop_front()
+            && let Some(answer) = this.refused.pop_front()
         {
-            this.unsent.add(held);
             return Poll::Ready(Some(Ok(answer)));
         }
         match joined {
-            Poll::Ready(Some(Ok((held, answer)))) => {
-                this.unsent.add(held);
-                Poll::Ready(Some(Ok(answer)))
-            }
+            Poll::Ready(Some(Ok(answer))) => Poll::Ready(Some(Ok(answer))),
             Poll::Ready(Some(Err(error))) => {
                 // A defect; the panic itself is in the log. Whose call it was is not known any more, so the stream ends.
                 tracing::error!(%error, "a call ended without an answer");

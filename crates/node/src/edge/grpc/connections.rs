@@ -2,10 +2,10 @@
 //! deadlines to the gate.
 
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::network::PENDING_RESETS_MAX;
-use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::server::conn::http2::Builder;
@@ -16,9 +16,8 @@ use tokio_util::sync::CancellationToken;
 use tonic::body::Body;
 
 use super::pacing::Pacer;
-use super::router::Router;
-use crate::edge::acceptor::{Connection, Peer};
-use crate::edge::gate::Gated;
+use crate::edge::acceptor::Connection;
+use crate::edge::gate::{Gated, Shared};
 
 /// Requests that one connection may have open.
 const STREAMS_PER_CONNECTION_MAX: u32 = 256;
@@ -33,7 +32,7 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves connections until `stop`, then waits for their requests.
 pub(super) async fn serve(
-    service: Gated<Router>,
+    shared: Shared,
     mut connections: mpsc::Receiver<Connection>,
     stop: CancellationToken,
 ) {
@@ -41,22 +40,17 @@ pub(super) async fn serve(
     while let Some(Some(connection)) = stop.run_until_cancelled(connections.recv()).await {
         while open.try_join_next().is_some() {}
         // A token of its own, because each poll locks it.
-        open.spawn(serve_one(
-            service.for_connection(),
-            connection,
-            stop.child_token(),
-        ));
+        open.spawn(serve_one(shared.clone(), connection, stop.child_token()));
     }
     drop(connections);
     stop.cancel();
     while open.join_next().await.is_some() {}
 }
 
-async fn serve_one(service: Gated<Router>, connection: Connection, stop: CancellationToken) {
-    let (peer, pacer) = (connection.info(), Pacer::default());
+async fn serve_one(shared: Shared, connection: Connection, stop: CancellationToken) {
+    let pacer = Pacer::default();
     let service = Requests {
-        service,
-        peer,
+        gated: Arc::new(Gated::new(shared, connection.info())),
         pacer: pacer.clone(),
     };
     let mut serving =
@@ -73,8 +67,7 @@ async fn serve_one(service: Gated<Router>, connection: Connection, stop: Cancell
 
 /// The service of one connection.
 struct Requests {
-    service: Gated<Router>,
-    peer: Peer,
+    gated: Arc<Gated>,
     pacer: Pacer,
 }
 
@@ -83,12 +76,14 @@ impl hyper::service::Service<http::Request<Incoming>> for Requests {
     type Error = Infallible;
     type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
 
-    fn call(&self, mut request: http::Request<Incoming>) -> Self::Future {
-        request.extensions_mut().insert(self.peer.clone());
-        let pacer = self.pacer.clone();
-        // The router is always ready.
-        let response = self.service.clone().serve(request.map(Body::new));
-        Box::pin(response.inspect_ok(move |response| pacer.observe(response.headers())))
+    fn call(&self, request: http::Request<Incoming>) -> Self::Future {
+        let (gated, pacer) = (Arc::clone(&self.gated), self.pacer.clone());
+        let request = request.map(Body::new);
+        Box::pin(async move {
+            let response = gated.serve(request).await;
+            pacer.observe(response.headers());
+            Ok(response)
+        })
     }
 }
 

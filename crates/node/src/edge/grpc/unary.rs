@@ -1,68 +1,52 @@
-//! The unary operations of the table, without their message types, so that all of them share one
-//! compiled gRPC server.
-
-use std::sync::Arc;
+//! The unary operations of the table. Only decoding and encoding are compiled for each of them.
 
 use banyan_service::pipeline::operation::{Operation, mismatched};
-use banyan_service::{CallContext, Service};
+use banyan_service::{CallContext, MESSAGE_BYTES_MAX, Service};
 use banyan_wire::bounded;
-use banyan_wire::codec::Outgoing;
 use banyan_wire::compiled::{Compiled, Reader};
 use banyan_wire::operations::Rpc;
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{self, ErrorDetail};
 use bytes::Bytes;
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use tonic::Status;
-use tonic::codec::EncodeBuf;
 
-/// The response of any operation.
-pub(super) struct Reply(Box<dyn Outgoing>);
+use crate::edge::gate::{Arrived, Entered, Reply, detail_of};
 
-impl Outgoing for Reply {
-    fn put_into(&self, buffer: &mut EncodeBuf<'_>) {
-        self.0.put_into(buffer);
-    }
-}
-
-type Serving = BoxFuture<'static, Result<Reply, ErrorDetail>>;
-
-/// The request of any operation.
-pub(super) enum Unary {
-    Routed {
-        method: Box<Method>,
-        /// Returns `None` for another operation's response.
-        reply: fn(Answer) -> Option<Reply>,
-    },
-    Administration(Box<dyn FnOnce(Arc<Service>, CallContext) -> Serving + Send>),
-}
-
-impl Unary {
-    pub(super) async fn serve(
-        self,
-        service: Arc<Service>,
-        context: CallContext,
-    ) -> Result<Reply, ErrorDetail> {
-        match self {
-            Self::Routed { method, reply } => match *method {
-                Method::GetPerson(request) => {
-                    let response = service.get_person_encoded(context, request).await?;
-                    Ok(Reply(Box::new(response)))
-                }
-                method => reply(method.execute(&service, context).await?).ok_or_else(mismatched),
-            },
-            Self::Administration(serve) => serve(service, context).await,
-        }
-    }
-}
+/// Returns the encoded response.
+type Serving<'a> = BoxFuture<'a, Result<Vec<u8>, ErrorDetail>>;
+/// Decodes a request and starts to serve it.
+type Begin = for<'a> fn(&'a Service, CallContext, Bytes) -> Result<Serving<'a>, Status>;
 
 /// An operation of the table.
 pub(super) struct Route {
     pub(super) path: &'static str,
     /// The name of its gRPC service, without the package.
-    pub(super) service: &'static str,
-    pub(super) decode: fn(Bytes) -> Result<Unary, Status>,
+    service: &'static str,
+    begin: Begin,
+}
+
+impl Route {
+    pub(super) async fn serve(
+        &self,
+        service: &Service,
+        call: Entered,
+    ) -> Result<Reply, ErrorDetail> {
+        let Arrived {
+            message,
+            context,
+            counted: _counted,
+        } = call.arrived().await?;
+        let serving = (self.begin)(service, context, message).map_err(|it| detail_of(&it))?;
+        let bytes = serving.await?;
+        let bytes_max = match self.service {
+            "Registry" | "Cards" | "Directory" | "ClusterAdmin" => MESSAGE_BYTES_MAX,
+            _ => usize::MAX,
+        };
+        Ok(Reply::Message { bytes, bytes_max })
+    }
 }
 
 macro_rules! routes {
@@ -80,12 +64,12 @@ macro_rules! routes {
             $($(Route {
                 path: <v1::$request as Rpc>::PATH,
                 service: stringify!($service),
-                decode: routed::<v1::$request>,
+                begin: routed::<v1::$request>,
             },)+)+
             $($(Route {
                 path: concat!("/banyan.v1.", stringify!($admin), "/", stringify!($a_name)),
                 service: stringify!($admin),
-                decode: administration::<v1::$a_request>,
+                begin: administration::<v1::$a_request>,
             },)+)+
         ];
     };
@@ -93,12 +77,35 @@ macro_rules! routes {
 
 banyan_wire::operations!(routes);
 
-fn routed<R: Rpc>(bytes: Bytes) -> Result<Unary, Status> {
+fn routed<R: Rpc>(
+    service: &Service,
+    context: CallContext,
+    bytes: Bytes,
+) -> Result<Serving<'_>, Status> {
     let request: R = bounded::decode(reader(R::PATH, &bytes))?;
-    Ok(Unary::Routed {
-        method: Box::new(request.into_method()),
-        reply: reply::<R>,
-    })
+    Ok(execute(
+        service,
+        context,
+        request.into_method(),
+        encode::<R>,
+    ))
+}
+
+/// `encode` returns `None` for another operation's response.
+#[inline(never)]
+fn execute(
+    service: &Service,
+    context: CallContext,
+    method: Method,
+    encode: fn(Answer) -> Option<Vec<u8>>,
+) -> Serving<'_> {
+    match method {
+        Method::GetPerson(request) => service.get_person_encoded(context, request).boxed(),
+        method => method
+            .execute(service, context)
+            .map(move |result| result.and_then(|answer| encode(answer).ok_or_else(mismatched)))
+            .boxed(),
+    }
 }
 
 /// Images and scans stay in the buffer in which they arrived. The registry's requests hold only
@@ -111,21 +118,21 @@ fn reader<'a>(path: &str, bytes: &'a Bytes) -> Reader<'a> {
     }
 }
 
-fn reply<R: Rpc>(answer: Answer) -> Option<Reply> {
-    let response = R::response(answer)?;
-    Some(Reply(Box::new(response)))
+fn encode<R: Rpc>(answer: Answer) -> Option<Vec<u8>> {
+    R::response(answer).map(|response| response.encoded())
 }
 
-fn administration<O>(bytes: Bytes) -> Result<Unary, Status>
+fn administration<O>(
+    service: &Service,
+    context: CallContext,
+    bytes: Bytes,
+) -> Result<Serving<'_>, Status>
 where
-    O: Operation<Response: Outgoing> + Compiled,
+    O: Operation<Response: Compiled> + Compiled,
 {
     let request: O = bounded::decode(Reader::copying(&bytes))?;
-    let serve = move |service: Arc<Service>, context: CallContext| -> Serving {
-        Box::pin(async move {
-            let response = request.execute(&service, context).await?;
-            Ok(Reply(Box::new(response)))
-        })
-    };
-    Ok(Unary::Administration(Box::new(serve)))
+    Ok(Box::pin(async move {
+        let response = request.execute(service, context).await?;
+        Ok(response.encoded())
+    }))
 }

@@ -72,6 +72,7 @@ pub(crate) async fn get_attachment(
     if !shown.readable {
         return Err(refused(AttachmentRule::Withdrawn));
     }
+    let _memory = service.reserve(context, scan.upload.file.bytes as usize)?;
     // Decryption authenticates the name, which is derived from the hash.
     let content = store(service)?.get(&object_name(id)).await;
     let content = content.map_err(|error| store_error("cannot read the scan", &error))?;
