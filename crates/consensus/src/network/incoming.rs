@@ -20,6 +20,8 @@ use crate::network::{
 
 /// The longest that a handshake may take.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
+/// A peer that takes no data for this long is dropped, which frees the responses queued for it.
+const STALL_MAX: Duration = Duration::from_secs(60);
 /// Handshakes under way at one time; the next connection waits in the system's backlog.
 const HANDSHAKES_MAX: usize = 256;
 /// ... and with one address, which may be that of all nodes of a site: whoever connects and says nothing leaves room for others.
@@ -116,6 +118,7 @@ async fn handshake<R: AsyncRuntime>(
     // Appends and their answers are waited for: Nagle's delay would only add to them.
     let _ = stream.set_nodelay(true);
     banyan_io::progress::limit_unsent(&stream);
+    banyan_io::progress::limit_stall(&stream, STALL_MAX);
     match R::timeout(HANDSHAKE_WITHIN, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => Some(stream),
         Ok(Err(error)) => {

@@ -6,6 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use axum::Router;
+use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Request, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use banyan_service::pipeline::panics::contained;
@@ -14,6 +15,8 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tower::ServiceExt as _;
 use tracing::Instrument as _;
 use uuid::Uuid;
+
+use super::backlog::{Backlog, Watched};
 
 pub(super) const REQUEST_ID: &str = "x-request-id";
 pub(super) const HEADER_BYTES_MAX: usize = 64 << 10;
@@ -33,8 +36,9 @@ pub(super) fn set_id(headers: &mut HeaderMap, id: Uuid) {
 
 pub(super) async fn serve(
     routes: Router,
+    backlog: Backlog,
     request: Request<Incoming>,
-) -> Result<Response, Infallible> {
+) -> Result<Response<Watched<Body>>, Infallible> {
     let (headers, uri) = (request.headers(), request.uri());
     let id = chosen_id(headers).unwrap_or_else(Uuid::now_v7);
     // hyper checks its limit only between reads.
@@ -64,7 +68,7 @@ pub(super) async fn serve(
         tracing::info!(request_id = %id, api, status = status.as_u16(), "HTTP request");
     }
     set_id(response.headers_mut(), id);
-    Ok(response)
+    Ok(backlog.watch(response))
 }
 
 /// Discards what a client still sends after the last response. Closing with unread data would reset

@@ -30,6 +30,7 @@ use tokio_util::task::TaskTracker;
 use super::acceptor::{Connection, Peer};
 use super::authorisation::{self, Access, HTTP};
 use super::authority::IdentityFault;
+use super::backlog::Backlog;
 use super::callers::{Credential, Tokens};
 use super::exchange::{self, HEADER_BYTES_MAX};
 use crate::readiness::{Readiness, Serves};
@@ -157,12 +158,24 @@ pub async fn serve_plain(
 
 async fn serve_connection(
     edge: Edge,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    stop: CancellationToken,
+) {
+    let backlog = Backlog::default();
+    let serving = Box::pin(serve_requests(edge, backlog.clone(), stream, stop));
+    backlog.until_stalled(serving).await;
+}
+
+async fn serve_requests(
+    edge: Edge,
+    backlog: Backlog,
     mut stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     stop: CancellationToken,
 ) {
     let drains = !edge.plain;
     let routes = router(edge);
-    let service = service_fn(move |request| exchange::serve(routes.clone(), request));
+    let service =
+        service_fn(move |request| exchange::serve(routes.clone(), backlog.clone(), request));
     let mut connection = Box::pin(
         http1::Builder::new()
             .timer(TokioTimer::new())

@@ -3,6 +3,7 @@
 pub mod acceptor;
 pub mod authorisation;
 pub mod authority;
+mod backlog;
 pub(crate) mod callers;
 mod exchange;
 pub mod forwarded;

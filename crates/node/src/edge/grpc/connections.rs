@@ -2,6 +2,7 @@
 //! deadlines to the gate.
 
 use std::convert::Infallible;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use tonic::body::Body;
 
 use super::pacing::Pacer;
 use crate::edge::acceptor::Connection;
+use crate::edge::backlog::{Backlog, STALL_MAX, Watched};
 use crate::edge::gate::{Gated, Shared};
 
 /// Requests that one connection may have open.
@@ -28,7 +30,8 @@ const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 /// A connection whose peer is gone is found by unanswered pings.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
+/// On a slow line, a ping waits behind a large response.
+const KEEPALIVE_TIMEOUT: Duration = STALL_MAX;
 
 /// Serves connections until `stop`, then waits for their requests.
 pub(super) async fn serve(
@@ -48,41 +51,46 @@ pub(super) async fn serve(
 }
 
 async fn serve_one(shared: Shared, connection: Connection, stop: CancellationToken) {
-    let pacer = Pacer::default();
+    let (pacer, backlog) = (Pacer::default(), Backlog::default());
     let service = Requests {
         gated: Arc::new(Gated::new(shared, connection.info())),
         pacer: pacer.clone(),
+        backlog: backlog.clone(),
     };
     let mut serving =
         Box::pin(settings(pacer.clone()).serve_connection(TokioIo::new(connection), service));
-    let mut ended = stop.run_until_cancelled(pacer.drive(&mut serving)).await;
-    if ended.is_none() {
-        serving.as_mut().graceful_shutdown();
-        ended = Some(serving.await);
-    }
-    if let Some(Err(error)) = ended {
-        tracing::debug!(%error, "a gRPC connection failed");
-    }
+    let running = async {
+        let mut ended = stop.run_until_cancelled(pacer.drive(&mut serving)).await;
+        if ended.is_none() {
+            serving.as_mut().graceful_shutdown();
+            ended = Some(serving.await);
+        }
+        if let Some(Err(error)) = ended {
+            tracing::debug!(%error, "a gRPC connection failed");
+        }
+    };
+    backlog.until_stalled(pin!(running)).await;
 }
 
 /// The service of one connection.
 struct Requests {
     gated: Arc<Gated>,
     pacer: Pacer,
+    backlog: Backlog,
 }
 
 impl hyper::service::Service<http::Request<Incoming>> for Requests {
-    type Response = http::Response<Body>;
+    type Response = http::Response<Watched<Body>>;
     type Error = Infallible;
     type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
 
     fn call(&self, request: http::Request<Incoming>) -> Self::Future {
         let (gated, pacer) = (Arc::clone(&self.gated), self.pacer.clone());
-        let request = request.map(Body::new);
+        let (backlog, request) = (self.backlog.clone(), request.map(Body::new));
         Box::pin(async move {
             let response = gated.serve(request).await;
             pacer.observe(response.headers());
-            Ok(response)
+            Ok(backlog.watch(response))
         })
     }
 }
