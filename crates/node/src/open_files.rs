@@ -8,7 +8,7 @@ use banyan_service::cards::SCREENING_CONCURRENCY;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::config::NodeConfig;
-use crate::edge::acceptor::HANDSHAKES_MAX;
+use crate::edge::acceptor::{HANDSHAKES_MAX, PROBES_MAX};
 use crate::node::store_options;
 
 /// Edges that accept up to `connections_max` each.
@@ -38,7 +38,7 @@ pub enum OpenFilesError {
 /// The open files that a node may need at most.
 #[must_use]
 pub fn needed(config: &NodeConfig) -> u64 {
-    let clients = EDGES * (config.limits().connections_max() + HANDSHAKES_MAX);
+    let clients = EDGES * (config.limits().connections_max() + HANDSHAKES_MAX) + PROBES_MAX;
     let peers = network::connections_max(config.topology().nodes().len());
     // `OTHERS` covers the matcher's connections at the default concurrency.
     let is_busy = (config.abis.iter()).any(|it| it.concurrency > SCREENING_CONCURRENCY);

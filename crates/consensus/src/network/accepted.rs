@@ -19,7 +19,7 @@ pub struct Accepted<I, P, S = TlsStream<TcpStream>> {
     /// `None` once it has resolved.
     revoked: Option<Pin<Box<dyn Future<Output = ()> + Send + Sync>>>,
     info: I,
-    _place: P,
+    place: P,
 }
 
 impl<I: fmt::Debug, P, S> fmt::Debug for Accepted<I, P, S> {
@@ -35,7 +35,7 @@ impl<I, P, S> Accepted<I, P, S> {
             stream,
             revoked: Some(Box::pin(std::future::pending())),
             info,
-            _place: place,
+            place,
         }
     }
 
@@ -46,6 +46,12 @@ impl<I, P, S> Accepted<I, P, S> {
         I: Clone,
     {
         self.info.clone()
+    }
+
+    /// What it holds until it is closed.
+    #[must_use]
+    pub const fn place(&self) -> &P {
+        &self.place
     }
 
     /// Makes reads and writes fail once `revoked` resolves, including those already waiting.

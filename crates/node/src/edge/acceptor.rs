@@ -3,6 +3,9 @@
 //! A handshake runs on a task of its own, so that a slow client delays nobody. A connection past a bound is closed
 //! at once: a client that waits in a full backlog learns nothing. No address has more handshakes under way, and no principal more
 //! connections open, than it leaves to others.
+//!
+//! Load balancers have no certificate, so browsers could use up their share. On the HTTP edge, a
+//! connection past its share may therefore take a place in a reserve, for one health probe.
 
 use std::io;
 use std::net::IpAddr;
@@ -28,6 +31,8 @@ use super::authority::{Authenticated, Authorities, IdentityFault};
 const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(5);
 /// Handshakes under way at one time.
 pub const HANDSHAKES_MAX: usize = 512;
+/// The HTTP edge's reserve of connections for health probes.
+pub const PROBES_MAX: usize = 128;
 /// Connections that have finished their handshake and wait to be served.
 const READY_CONNECTIONS_MAX: usize = 64;
 /// Pause after the system refused to accept (out of descriptors), so that the loop does not spin.
@@ -38,7 +43,15 @@ const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(50);
 pub struct Peer(pub Result<Arc<Authenticated>, IdentityFault>);
 
 /// An accepted TLS connection.
-pub type Connection = Accepted<Peer, Permit<Owner>>;
+pub type Connection = Accepted<Peer, Place>;
+
+/// What a connection holds while it is open.
+pub enum Place {
+    /// Part of its owner's share.
+    Share(Permit<Owner>),
+    /// Part of the reserve for health probes, which addresses share.
+    Probe(Permit<IpAddr>),
+}
 
 /// Whose a connection is; none if it shows no certificate that is accepted.
 type Owner = Option<Principal>;
@@ -55,6 +68,8 @@ pub struct AcceptorOptions {
     pub authorities: Arc<Authorities>,
     /// Open connections at one time.
     pub connections_max: usize,
+    /// Further connections, each for one health probe.
+    pub probes_max: usize,
     /// Where refusals are counted and recorded.
     pub gate: Arc<Gate>,
 }
@@ -74,6 +89,7 @@ async fn accept_loop(
     ready: mpsc::Sender<Connection>,
 ) {
     let places = Arc::new(ConcurrencyLimiter::new(options.connections_max));
+    let probes = Arc::new(ConcurrencyLimiter::new(options.probes_max));
     let turns = ConcurrencyLimiter::new(HANDSHAKES_MAX);
     // Those not done when the loop ends are dropped with it.
     let mut handshakes = JoinSet::new();
@@ -105,6 +121,8 @@ async fn accept_loop(
             gate: Arc::clone(&options.gate),
             ready: ready.clone(),
             places: Arc::clone(&places),
+            probes: Arc::clone(&probes),
+            from,
             turn,
         };
         handshakes.spawn(async move { drop(contained(pin!(handshake.run(stream))).await) });
@@ -118,11 +136,24 @@ struct Handshake {
     gate: Arc<Gate>,
     ready: mpsc::Sender<Connection>,
     places: Arc<ConcurrencyLimiter<Owner>>,
+    probes: Arc<ConcurrencyLimiter<IpAddr>>,
+    from: IpAddr,
     /// Among the handshakes under way.
     turn: Permit<IpAddr>,
 }
 
 impl Handshake {
+    fn place(&self, owner: &Owner) -> Option<Place> {
+        let now = Instant::now();
+        if let Ok(permit) = self.places.take(owner, now) {
+            return Some(Place::Share(permit));
+        }
+        self.gate
+            .metrics
+            .tls_refused(self.edge, "too_many_connections");
+        self.probes.take(&self.from, now).ok().map(Place::Probe)
+    }
+
     async fn run(self, stream: TcpStream) {
         // Answers are small and waited for: Nagle's delay would only add to them.
         let _ = stream.set_nodelay(true);
@@ -161,10 +192,7 @@ impl Handshake {
             );
         }
         let owner = peer.as_ref().ok().map(|peer| peer.actor.principal.clone());
-        let Ok(place) = self.places.take(&owner, Instant::now()) else {
-            self.gate
-                .metrics
-                .tls_refused(self.edge, "too_many_connections");
+        let Some(place) = self.place(&owner) else {
             return;
         };
         drop(self.turn);

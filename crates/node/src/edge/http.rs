@@ -27,7 +27,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::acceptor::{Connection, Peer};
+use super::acceptor::{Connection, Peer, Place};
 use super::authorisation::{self, Access, HTTP};
 use super::authority::IdentityFault;
 use super::backlog::Backlog;
@@ -37,6 +37,8 @@ use crate::readiness::{Readiness, Serves};
 
 /// A connection that has not sent the next request's headers by then is closed.
 const HEADER_DEADLINE: Duration = Duration::from_secs(30);
+/// The same for a connection in the reserve for health probes.
+const PROBE_DEADLINE: Duration = Duration::from_secs(2);
 /// Open connections of the plain listener: a supervisor and a few curious people.
 const PLAIN_CONNECTIONS_MAX: usize = 64;
 /// Pause after the system refused to accept (out of descriptors), so that the loop does not spin.
@@ -72,6 +74,8 @@ struct Edge {
     parts: HttpParts,
     /// The plain listener has no identities and serves what is for anyone.
     plain: bool,
+    /// The connection is in the reserve: it serves one request, and only what is for anyone.
+    probe: bool,
     peer: Peer,
     adapters: Option<Arc<Adapters>>,
 }
@@ -102,6 +106,7 @@ pub(crate) async fn serve_api(
         let edge = Edge {
             parts: parts.clone(),
             plain: false,
+            probe: matches!(connection.place(), Place::Probe(_)),
             peer: connection.info(),
             adapters: adapters.clone(),
         };
@@ -128,6 +133,7 @@ pub async fn serve_plain(
     let edge = Edge {
         parts,
         plain: true,
+        probe: false,
         peer: Peer(Err(IdentityFault::Missing)),
         adapters: None,
     };
@@ -172,7 +178,7 @@ async fn serve_requests(
     mut stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     stop: CancellationToken,
 ) {
-    let drains = !edge.plain;
+    let (probe, drains) = (edge.probe, !edge.plain && !edge.probe);
     let routes = router(edge);
     let service =
         service_fn(move |request| exchange::serve(routes.clone(), backlog.clone(), request));
@@ -180,7 +186,12 @@ async fn serve_requests(
         http1::Builder::new()
             .timer(TokioTimer::new())
             .max_buf_size(HEADER_BYTES_MAX)
-            .header_read_timeout(HEADER_DEADLINE)
+            .keep_alive(!probe)
+            .header_read_timeout(if probe {
+                PROBE_DEADLINE
+            } else {
+                HEADER_DEADLINE
+            })
             .serve_connection(TokioIo::new(&mut stream), service),
     );
     let Some(ended) = stop.run_until_cancelled(connection.as_mut()).await else {
@@ -235,7 +246,7 @@ fn router(edge: Edge) -> Router {
 }
 
 async fn adapt(State(edge): State<Edge>, request: Request) -> Response {
-    let Some(adapters) = &edge.adapters else {
+    let Some(adapters) = edge.adapters.as_ref().filter(|_| !edge.probe) else {
         return respond(&edge, request.uri(), |_| unknown("no such page"));
     };
     let credential = Credential::of(Some(&adapters.tokens), Some(&edge.peer), request.headers());
@@ -262,6 +273,10 @@ fn respond(edge: &Edge, uri: &Uri, render: fn(&Edge) -> Page) -> Response {
     let row = authorisation::find(HTTP, uri.path())
         .filter(|row| !edge.plain || row.access == Access::Anyone);
     let (response, code) = match row.map(|row| admit(edge, row.access)) {
+        _ if edge.probe && row.is_none_or(|row| row.access != Access::Anyone) => {
+            let text = "node or caller limit of connections reached";
+            refused(&ErrorDetail::new(Code::Overloaded, text))
+        }
         None => unknown("no such page"),
         Some(Err(detail)) => refused(&detail),
         Some(Ok(())) => render(edge),

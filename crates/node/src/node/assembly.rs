@@ -30,7 +30,7 @@ use super::opening::{Prerequisites, log_policy, open_stores, runtime, timing};
 use super::{examining, monitor, readings, sign_in, time, watch as watching};
 use crate::certificates::{Certificates, Credentials};
 use crate::config::NodeConfig;
-use crate::edge::acceptor::{AcceptorOptions, accept_connections};
+use crate::edge::acceptor::{AcceptorOptions, PROBES_MAX, accept_connections};
 use crate::edge::forwarded::Forwarded;
 use crate::edge::grpc::{self, GrpcParts};
 use crate::edge::http::{self, HttpParts};
@@ -361,14 +361,26 @@ impl Node {
             gate: Arc::clone(&gate),
         };
         let client_tls = self.certificates.grpc.clone();
-        let connections = self.accept(&gate, "client", asynchronous("client", client)?, client_tls);
+        let connections = self.accept(
+            &gate,
+            "client",
+            asynchronous("client", client)?,
+            client_tls,
+            0,
+        );
         let stop = self.edge_stop.clone();
         self.edge_tasks
             .spawn(grpc::serve(grpc_parts, tokens, connections, stop));
 
         let http_parts = self.http_parts(parts, service.clone());
         let http_tls = self.certificates.http.clone();
-        let connections = self.accept(&gate, "http", asynchronous("http", http)?, http_tls);
+        let connections = self.accept(
+            &gate,
+            "http",
+            asynchronous("http", http)?,
+            http_tls,
+            PROBES_MAX,
+        );
         let stop = self.edge_stop.clone();
         let tls_parts = http_parts.clone();
         self.edge_tasks.spawn(http::serve_api(
@@ -402,6 +414,7 @@ impl Node {
         edge: &'static str,
         listener: tokio::net::TcpListener,
         tls: Reloadable<rustls::ServerConfig>,
+        probes_max: usize,
     ) -> tokio::sync::mpsc::Receiver<crate::edge::acceptor::Connection> {
         let options = AcceptorOptions {
             edge,
@@ -409,6 +422,7 @@ impl Node {
             tls,
             authorities: Arc::clone(&self.certificates.authorities),
             connections_max: self.config.limits().connections_max(),
+            probes_max,
             gate: Arc::clone(gate),
         };
         let (accepting, connections) = accept_connections(options, self.edge_stop.clone());
