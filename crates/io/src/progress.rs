@@ -26,8 +26,8 @@ pub fn limit_unsent(stream: &TcpStream) {
     let _unsupported = socket2::SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
 }
 
-/// Makes the kernel close a connection whose other side has accepted no data for this long. HTTP/2's
-/// keep-alive cannot, because it first tries to send a farewell.
+/// Makes the kernel close a connection whose other side has accepted no data for this long.
+/// HTTP/2's keep-alive cannot, because it first tries to send a farewell.
 pub fn limit_stall(stream: &TcpStream, stall_max: Duration) {
     #[cfg(target_os = "linux")]
     let _unsupported = socket2::SockRef::from(stream).set_tcp_user_timeout(Some(stall_max));

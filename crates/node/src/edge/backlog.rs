@@ -13,8 +13,8 @@ use bytes::{Buf, Bytes};
 use http::Response;
 use hyper::body::{Body, Frame, SizeHint};
 
-/// How long responses may wait without moving. The buffers of TLS and TCP hide the progress of about
-/// 100 kB, which takes 13 seconds on the slowest line.
+/// How long responses may wait without moving. The buffers of TLS and TCP hide the progress of
+/// about 100 kB, which takes 13 seconds on the slowest line.
 pub(super) const STALL_MAX: Duration = Duration::from_secs(60);
 const CHECKS: u32 = 6;
 
