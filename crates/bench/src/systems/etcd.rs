@@ -1,12 +1,12 @@
 //! etcd: three members with TLS and client certificates on both ports, synced as it is by default.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use banyan_drill::cluster::wait_for;
 use prost::Message;
 use tonic::client::Grpc;
@@ -22,7 +22,6 @@ use crate::authority::{Authority, Pair};
 use crate::load::{Failure, Target};
 use crate::process::{Launch, Running, free_ports};
 
-const ETCD: &str = "etcd";
 const READY_WITHIN: Duration = Duration::from_secs(40);
 /// How many members there are.
 pub(crate) const MEMBERS: usize = 3;
@@ -68,6 +67,12 @@ impl Etcd {
         authority: &Authority,
         timing: Timing,
     ) -> anyhow::Result<Etcd> {
+        let program = super::tools()?.join("etcd/bin/etcd");
+        ensure!(
+            program.is_file(),
+            "{} is missing; run make bench-tools",
+            program.display()
+        );
         std::fs::create_dir_all(folder)?;
         let server = authority.issue("etcd")?;
         let client = authority.issue("etcd-client")?;
@@ -93,7 +98,7 @@ impl Etcd {
             let authority = authority.certificate();
             let launch = Launch {
                 name: format!("etcd {name}"),
-                program: PathBuf::from(ETCD),
+                program: program.clone(),
                 arguments: arguments(folder, name, [*client, *peer], &server, &authority)
                     .into_iter()
                     .chain([format!("--initial-cluster={}", all.join(","))])
@@ -251,7 +256,6 @@ fn arguments(
         // The default of 2 GB would stop writes late in a run; it has no other effect.
         "--quota-backend-bytes=8589934592".to_owned(),
         "--log-level=error".to_owned(),
-        "--logger=zap".to_owned(),
     ]
 }
 

@@ -6,6 +6,7 @@ pub(crate) mod etcd;
 pub(crate) mod etcd_messages;
 pub(crate) mod postgres;
 
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -16,6 +17,16 @@ use crate::persons::{Persons, Registration};
 
 /// Pause of a client between two tries of a write while a leader is gone.
 pub(crate) const RETRY_PAUSE: std::time::Duration = std::time::Duration::from_millis(5);
+
+/// The directory in which `make bench-tools` installs etcd and PostgreSQL.
+fn tools() -> std::io::Result<PathBuf> {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the Makefile says where its tools are"
+    )]
+    let tools = std::env::var_os("BANYAN_TOOLS").unwrap_or_else(|| "target/tools".into());
+    std::path::absolute(tools)
+}
 
 /// Persons to register at one system: each is handed out once.
 #[derive(Clone)]

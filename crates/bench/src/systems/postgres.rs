@@ -394,18 +394,13 @@ fn give_to_user(place: &Place<'_>) -> anyhow::Result<()> {
 
 /// Finds the programs that `make bench-tools` installed, or else the distribution's newest.
 fn find_binaries() -> anyhow::Result<PathBuf> {
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "the Makefile says where its tools are"
-    )]
-    let tools = std::env::var_os("BANYAN_TOOLS").unwrap_or_else(|| "target/tools".into());
     let versions = fs::read_dir("/usr/lib/postgresql")
         .into_iter()
         .flatten()
         .flatten();
     let mut prefixes: Vec<_> = versions.map(|entry| entry.path()).collect();
     prefixes.sort();
-    prefixes.push(std::path::absolute(tools)?.join("postgresql"));
+    prefixes.push(super::tools()?.join("postgresql"));
     let found = prefixes
         .iter()
         .rfind(|prefix| prefix.join("bin/postgres").is_file());
