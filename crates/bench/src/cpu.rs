@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -15,11 +16,16 @@ const IDLE_SHARE: f64 = 0.2;
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// The nodes of `--baseline`, whose processes have the same name as those under test.
+pub(crate) static BASELINE: OnceLock<Vec<i32>> = OnceLock::new();
+
 /// User and system time in microseconds, summed over all processes of each kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Cpu {
     pub(crate) generator: f64,
     pub(crate) banyan: f64,
+    #[serde(default)]
+    pub(crate) baseline: f64,
     pub(crate) etcd: f64,
     pub(crate) postgres: f64,
     /// Time that the hypervisor withheld from this machine.
@@ -36,13 +42,14 @@ impl Cpu {
             .split_whitespace()
             .nth(8)
             .and_then(|ticks| ticks.parse().ok());
+        let baseline = BASELINE.get().map_or(&[][..], Vec::as_slice);
         Cpu {
             stolen: steal.unwrap_or(0.0) * TICK_US,
-            ..Cpu::sum(std::process::id(), &stats.collect::<Vec<_>>())
+            ..Cpu::sum(std::process::id(), baseline, &stats.collect::<Vec<_>>())
         }
     }
 
-    fn sum(generator: u32, stats: &[String]) -> Cpu {
+    fn sum(generator: u32, baseline: &[i32], stats: &[String]) -> Cpu {
         let all: BTreeMap<_, _> = stats
             .iter()
             .filter_map(|stat| Process::parse(stat))
@@ -57,6 +64,7 @@ impl Cpu {
                 let total = match process.name {
                     "etcd" => &mut cpu.etcd,
                     "postgres" => &mut cpu.postgres,
+                    _ if baseline.contains(&id.cast_signed()) => &mut cpu.baseline,
                     _ => &mut cpu.banyan,
                 };
                 *total += process.own_us + process.exited_children_us;
@@ -71,6 +79,7 @@ impl Cpu {
         Cpu {
             generator: each(self.generator, earlier.generator),
             banyan: each(self.banyan, earlier.banyan),
+            baseline: each(self.baseline, earlier.baseline),
             etcd: each(self.etcd, earlier.etcd),
             postgres: each(self.postgres, earlier.postgres),
             stolen: each(self.stolen, earlier.stolen),
@@ -79,7 +88,8 @@ impl Cpu {
 
     pub(crate) fn of(self, product: Product) -> f64 {
         match product {
-            Product::Banyan | Product::Baseline => self.banyan,
+            Product::Banyan => self.banyan,
+            Product::Baseline => self.baseline,
             Product::Etcd => self.etcd,
             Product::Postgres => self.postgres,
         }
@@ -98,8 +108,8 @@ pub(crate) async fn wait_until_idle_within(timeout: Duration) {
         let before = Cpu::now();
         tokio::time::sleep(IDLE_INTERVAL).await;
         let used = Cpu::now().since(before, 1);
-        if used.banyan + used.etcd + used.postgres <= IDLE_SHARE * IDLE_INTERVAL.as_micros() as f64
-        {
+        let servers = used.banyan + used.baseline + used.etcd + used.postgres;
+        if servers <= IDLE_SHARE * IDLE_INTERVAL.as_micros() as f64 {
             return;
         }
     }
@@ -177,15 +187,20 @@ mod tests {
             stat(12, "postgres", 11),
             stat(13, "banyand", 10),
             stat(14, "etcd", 1),
+            stat(16, "banyand", 10),
             "15 (truncated) S 10".to_owned(),
         ];
         let expected = Cpu {
             generator: 30.0,
             banyan: 100.0,
+            baseline: 100.0,
             etcd: 0.0,
             postgres: 200.0,
             stolen: 0.0,
         };
-        assert_eq!(Cpu::sum(10, &stats).since(Cpu::default(), 1000), expected);
+        assert_eq!(
+            Cpu::sum(10, &[16], &stats).since(Cpu::default(), 1000),
+            expected
+        );
     }
 }

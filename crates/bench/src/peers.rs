@@ -31,6 +31,8 @@ use crate::systems::banyan::NodeOverrides;
 
 /// How much longer than its runs a phase may take.
 const PHASE_SLACK: Duration = Duration::from_secs(15 * 60);
+/// Further time for each of `--persons`, whom up to four systems register in turn.
+const SLACK_PER_PERSON: Duration = Duration::from_millis(2);
 
 /// What to measure.
 #[derive(Args)]
@@ -113,7 +115,7 @@ pub(crate) async fn run(arguments: &Peers) -> anyhow::Result<()> {
     }
     for (name, spread) in &results.spreads {
         say(&format!(
-            "{name:48} {:.2} {:.2?}",
+            "{name:48} {:.3} {:.2?}",
             spread.median, spread.each
         ));
     }
@@ -125,7 +127,10 @@ pub(crate) async fn run(arguments: &Peers) -> anyhow::Result<()> {
 
 impl Bench {
     async fn measure(&mut self) -> anyhow::Result<()> {
-        let limit = self.plan.window.total() * u32::try_from(self.plan.runs().len())? + PHASE_SLACK;
+        // A run may first wait for as long as it lasts.
+        let runs = self.plan.window.total() * u32::try_from(2 * self.plan.runs().len())?;
+        let filling = SLACK_PER_PERSON * u32::try_from(self.plan.persons.unwrap_or(0))?;
+        let limit = runs + filling + PHASE_SLACK;
         let measuring = async {
             match self.plan.phase {
                 Phase::Peers => Box::pin(beside::measure(self)).await,

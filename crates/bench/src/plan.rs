@@ -28,7 +28,7 @@ const ROWS: &[(Phase, Row, u32, &[System])] = &[
     (Phase::Peers, RegistryWrites256, 5, &[Etcd, Postgres, Banyan, Baseline]),
     (Phase::Peers, RegistryStreamWrites, 5, &[Postgres, Banyan, Baseline]),
     (Phase::Peers, RegistryBatch, 3, &[Banyan, Baseline]),
-    (Phase::Peers, RegistryWrite1, 3, &[Etcd, Postgres, Banyan]),
+    (Phase::Peers, RegistryWrite1, 3, &[Etcd, Postgres, Banyan, Baseline]),
     (Phase::Peers, LocalRead64, 5, &[Etcd, PostgresLogged, Postgres, Banyan]),
     (Phase::Peers, LocalStreamRead, 5,
         &[Baseline, Banyan, BaselineRegistrar, BanyanRegistrar, Postgres, PostgresLogged]),

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::figures::Figures;
 use crate::results::Run;
 use crate::rows::{Row, System};
 
@@ -22,11 +21,14 @@ pub(crate) enum Measure {
     P50,
     P99,
     Stop,
+    /// The servers' CPU time per operation.
+    ServerCpu,
 }
 
 impl Measure {
     /// The figure, unless the run has none or failed too often to have one.
-    fn of(self, figures: &Figures) -> Option<f64> {
+    fn of(self, run: &Run) -> Option<f64> {
+        let figures = &run.figures;
         let value = match self {
             Measure::PerSecond => figures.per_second,
             Measure::Goodput => return Some(figures.per_second),
@@ -34,6 +36,7 @@ impl Measure {
             Measure::P50 => figures.p50_us as f64,
             Measure::P99 => figures.p99_us as f64,
             Measure::Stop => figures.stop_ms?,
+            Measure::ServerCpu => figures.cpu_us?.of(run.system.product()),
         };
         // More than one call in a thousand without its answer: what the others took says little.
         let sound = figures.errors * 1000 <= figures.calls;
@@ -148,7 +151,7 @@ fn value(runs: &[Run], side: Side, alternation: u32) -> Option<f64> {
     let Side(row, system, measure) = side;
     runs.iter()
         .find(|run| run.row == row && run.system == system && run.alternation == alternation)
-        .and_then(|run| measure.of(&run.figures))
+        .and_then(|run| measure.of(run))
 }
 
 #[cfg(test)]
@@ -156,6 +159,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+    use crate::cpu::Cpu;
+    use crate::figures::Figures;
     use crate::results::Results;
     use crate::rows::Row::{RegistryWrites256, SteadyWrites};
     use crate::rows::System::{Banyan, Etcd};
@@ -253,6 +258,22 @@ mod tests {
                 .spread(&runs)
                 .is_err()
         );
+    }
+
+    #[test]
+    fn each_side_of_a_cpu_ratio_counts_only_its_own_nodes() {
+        let sides = [(Banyan, 150.0, 9.0), (System::Baseline, 9.0, 200.0)];
+        let runs = sides.map(|(system, banyan, baseline)| {
+            let mut run = run(RegistryWrites256, system, 1, 1.0);
+            run.figures.cpu_us = Some(Cpu {
+                banyan,
+                baseline,
+                ..Cpu::default()
+            });
+            run
+        });
+        let spread = ratio("registry_writes_256_cpu_to_baseline").spread(&runs);
+        assert_eq!(spread.unwrap().each, [0.75]);
     }
 
     #[test]

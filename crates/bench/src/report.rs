@@ -206,6 +206,7 @@ mod tests {
                 cpu_us: Some(Cpu {
                     generator: 20.0,
                     banyan: 1.0,
+                    baseline: 3.0,
                     etcd: 300.0,
                     postgres: 2.0,
                     stolen: 1000.0,

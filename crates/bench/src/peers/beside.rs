@@ -88,7 +88,8 @@ pub(super) async fn measure(bench: &mut Bench) -> Result<()> {
     let window = bench.plan.window;
     let mut capacity = None;
     for (row, system, alternation) in bench.plan.runs() {
-        cpu::wait_until_idle().await;
+        // A longer run leaves more compaction behind.
+        cpu::wait_until_idle_within(window.counted).await;
         let figures = match &loads.steady {
             Some(target) if row == Row::SteadyWrites => {
                 let capacity: f64 =
@@ -203,6 +204,9 @@ impl Loads {
         })
         .await?;
         bench.version(name, banyan.version().await?);
+        if product == Product::Baseline {
+            cpu::BASELINE.get_or_init(|| banyan.cluster.process_ids().into_values().collect());
+        }
         let source = Source::new(Arc::clone(&bench.persons));
         let batches = |clients| {
             Arc::new(Batches {
