@@ -250,7 +250,7 @@ mod tests {
             "smoke test only",
             "- Baseline: 0.1.0",
             "CPU steal: 0.11 cores",
-            "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.2, met |",
+            "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.3, met |",
             "| Unary local reads / etcd | not measured | – | 0 | ≥ 2 |",
             "| etcd | 100 | 1.50 | 4.00 | 0 | 300 | 20.0 |",
         ] {

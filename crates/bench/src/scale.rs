@@ -112,6 +112,10 @@ impl Scale {
         if self.large { 1 } else { VOTERS.len() }
     }
 
+    fn has(&self, stage: Stage) -> bool {
+        self.only.is_empty() || self.only.contains(&stage)
+    }
+
     fn with_postgres(&self) -> bool {
         !self.large && !self.alone
     }
@@ -146,7 +150,7 @@ pub(crate) async fn run(arguments: &Scale) -> Result<()> {
     for &count in &arguments.persons {
         sheet.begin(count)?;
         if arguments.with_postgres() {
-            Box::pin(postgres(data.path(), count, &mut sheet)).await?;
+            Box::pin(postgres(data.path(), count, arguments, &mut sheet)).await?;
         }
         let folder = Data::create(data.path().join(count.to_string()))?.keep(arguments.keep);
         let registry =
@@ -168,7 +172,7 @@ pub(crate) async fn run(arguments: &Scale) -> Result<()> {
     Ok(())
 }
 
-async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {
+async fn postgres(folder: &Path, count: u64, arguments: &Scale, sheet: &mut Sheet) -> Result<()> {
     let (folder, persons) = (Data::create(folder.join("postgres"))?, Persons::new()?);
     let authority = Authority::create(&folder.path().join("pki"))?;
     let servers = folder.path().join("servers");
@@ -182,6 +186,9 @@ async fn postgres(folder: &Path, count: u64, sheet: &mut Sheet) -> Result<()> {
     )?;
     let bytes = postgres.bytes_of_persons().await?;
     sheet.set("postgres_bytes_per_person", bytes as f64 / count as f64)?;
+    if !arguments.has(Stage::Backup) {
+        return Ok(());
+    }
     let [backup, restore] = postgres
         .back_up_and_restore(&servers, &authority, count)
         .await?;
@@ -257,7 +264,7 @@ impl<'a> Registry<'a> {
         let mut failed = Vec::new();
         for &stage in Stage::value_variants() {
             let measured = match stage {
-                _ if !arguments.only.is_empty() && !arguments.only.contains(&stage) => continue,
+                _ if !arguments.has(stage) => continue,
                 Stage::Reads => Box::pin(self.reads()).await,
                 Stage::Writes => Box::pin(self.writes()).await,
                 Stage::Join => Box::pin(self.join()).await,
