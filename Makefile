@@ -194,6 +194,12 @@ bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_D
 	cargo build --locked --workspace --profile $(PROFILE) --example banyan-bench-biometrics
 	"$(TARGET)/$(PROFILE:dev=debug)/examples/banyan-bench-biometrics"
 
+.PHONY: bench-sweep
+bench-sweep: rocksdb ## Rank every operation, page and everyday command by CPU time; ONLY=name selects; writes target/bench/ward.json
+	@$(build_env)
+	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis --bin banyan-bench
+	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" ward $(if $(SEED),--seed $(SEED)) $(if $(PERSONS),--persons $(PERSONS)) $(if $(ONLY),--only "$(ONLY)")
+
 .PHONY: bench-outbox
 bench-outbox: rocksdb ## Drain 10,000 queued births (or ITEMS) beside importing them; writes target/bench/outbox.json
 	@$(build_env)

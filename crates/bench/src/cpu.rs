@@ -5,6 +5,9 @@ use std::fs;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
+use nix::sys::resource::{UsageWho, getrusage};
+use nix::sys::time::TimeValLike as _;
+use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 use crate::rows::Product;
@@ -115,17 +118,16 @@ pub(crate) async fn wait_until_idle_within(timeout: Duration) {
     }
 }
 
-/// Returns the microseconds that a process's current threads have run, more precisely than [`Cpu`].
-pub(crate) fn threads_us(process: i32) -> f64 {
-    let threads = fs::read_dir(format!("/proc/{process}/task"))
-        .into_iter()
-        .flatten()
-        .flatten();
-    let nanoseconds = threads.filter_map(|thread| {
-        let stat = fs::read_to_string(thread.path().join("schedstat")).ok()?;
-        stat.split(' ').next()?.parse::<f64>().ok()
-    });
-    nanoseconds.sum::<f64>() / 1e3
+/// Returns the microseconds that a running process has run, more precisely than [`Cpu`].
+pub(crate) fn process_us(process: i32) -> Option<f64> {
+    let clock = nix::time::clock_getcpuclockid(Pid::from_raw(process)).ok()?;
+    Some(Duration::from(clock.now().ok()?).as_secs_f64() * 1e6)
+}
+
+/// Returns the microseconds that this program's children have run, of those it has waited for.
+pub(crate) fn ended_children_us() -> nix::Result<f64> {
+    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
+    Ok((usage.user_time() + usage.system_time()).num_microseconds() as f64)
 }
 
 /// Returns the microseconds that a process and its children have run.

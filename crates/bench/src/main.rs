@@ -63,7 +63,7 @@ enum Command {
     Webhooks(webhooks::Webhooks),
     /// Measures name search at several registry sizes.
     Search(search::Search),
-    /// Measures how the cost of a ward's pages grows with the rest of the country.
+    /// Times every operation, page and everyday command, and ranks them by CPU time and growth.
     Ward(ward::Ward),
     /// Starts etcd, PostgreSQL and this cluster, and measures them in turn.
     Peers(peers::Peers),

@@ -190,11 +190,17 @@ pub(crate) fn proportional(process: i32) -> anyhow::Result<u64> {
 
 /// Like [`resident`], including child processes. A process that has ended counts as zero.
 pub(crate) fn resident_with_children(process: i32) -> u64 {
+    let all = with_children(&[process]).into_iter();
+    all.filter_map(|id| resident(id).ok()).sum()
+}
+
+/// Those of the processes that run, and their children.
+pub(crate) fn with_children(processes: &[i32]) -> Vec<i32> {
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let all = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    all.filter(|&id| id == process || crate::cpu::parent(id) == Some(process))
-        .filter_map(|id| resident(id).ok())
-        .sum()
+    let all = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
+    let is_listed = |id: i32| processes.contains(&id);
+    all.filter(|&id| is_listed(id) || crate::cpu::parent(id).is_some_and(is_listed))
+        .collect()
 }
 
 fn memory(process: i32, file: &str, field: &'static str) -> anyhow::Result<u64> {

@@ -1,4 +1,5 @@
-//! Checks that every command and RPC has a page, or a reason in `coverage.txt` for having none.
+//! Checks that every command and RPC has a page, or a reason in `coverage.txt` for having none,
+//! and that the benchmark has a sample of every RPC and page.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -38,13 +39,57 @@ fn every_command_and_rpc_has_a_page_or_a_reason() {
     );
 }
 
-#[test]
-fn every_listed_page_has_a_route() {
-    // A router lists its paths only in its debug output.
-    let routes: String = GROUPS
+/// A router lists its paths only in its debug output.
+fn routes() -> String {
+    GROUPS
         .iter()
         .map(|group| format!("{:?}", (group.routes)()))
-        .collect();
+        .collect()
+}
+
+/// The benchmark's own tests do not run in `make test`, so this one is here.
+#[test]
+fn every_rpc_and_page_has_a_sample_in_the_sweep() {
+    let routes = routes();
+    let routes = routes.split('"').filter(|it| it.starts_with("/console"));
+    let mut missing: BTreeSet<String> = routes.map(String::from).collect();
+    assert!(missing.contains("/console/start"));
+    missing.extend(
+        JOBS.iter()
+            .map(|job| format!("/console/counter/{}", job.path)),
+    );
+    missing.extend(ROWS.iter().map(|it| it.name.to_owned()));
+    let all = missing.clone();
+    for line in include_str!("../../bench/src/ward/samples.txt").lines() {
+        let words: Vec<_> = line.split(' ').collect();
+        let ["time" | "ward" | "skip", _, target, ..] = words[..] else {
+            continue;
+        };
+        for name in target.split('?').next().unwrap().split(':') {
+            // As in the router, a fixed segment takes precedence over a parameter.
+            let matching = all.iter().filter(|route| is_match(route, name));
+            if let Some(route) = matching.min_by_key(|route| route.matches('{').count()) {
+                missing.remove(route);
+            }
+        }
+    }
+    // The forms of `JOBS` stand for their shared route.
+    missing.remove("/console/counter/{event}");
+    assert!(
+        missing.is_empty(),
+        "missing from crates/bench/src/ward/samples.txt: {missing:?}"
+    );
+}
+
+fn is_match(route: &str, path: &str) -> bool {
+    let mut segments = route.split('/').zip(path.split('/'));
+    route.split('/').count() == path.split('/').count()
+        && segments.all(|(expected, given)| expected == given || expected.starts_with('{'))
+}
+
+#[test]
+fn every_listed_page_has_a_route() {
+    let routes = routes();
     for (name, answer) in table() {
         let is_form = answer
             .strip_prefix("/console/counter/")

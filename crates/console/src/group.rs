@@ -25,6 +25,7 @@ pub(crate) const GROUPS: &[&Group] = &[
 ];
 
 const SHELL: Group = Group {
+    routes: crate::router::shell,
     messages: concat!(
         include_str!("shell/messages.txt"),
         include_str!("shell/forms.txt"),

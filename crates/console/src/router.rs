@@ -63,13 +63,6 @@ pub fn pages(service: Service, gate: Arc<Gate>) -> Router {
         .fold(Router::new(), |router, group| {
             router.merge((group.routes)())
         })
-        .route("/console", get(home))
-        .route("/console/assets/{name}", get(asset))
-        .route("/console/units/{province}", get(form::wards))
-        .route("/console/find-person", post(form::find_person))
-        .route("/console/drafts", post(drafts::restore))
-        .route("/console/drafts/{id}", post(drafts::keep))
-        .route("/console/drafts/{id}/discard", post(drafts::discard))
         .fallback(async || StatusCode::NOT_FOUND)
         .layer(middleware::from_fn_with_state(console.clone(), finish))
         .with_state(console.clone());
@@ -78,6 +71,18 @@ pub fn pages(service: Service, gate: Arc<Gate>) -> Router {
         .fallback_service(routes)
         .layer(middleware::from_fn_with_state(console, drafts::after_post))
         .layer(middleware::from_fn(remember_language))
+}
+
+/// The routes that all groups share.
+pub(crate) fn shell() -> Router<Console> {
+    Router::new()
+        .route("/console", get(home))
+        .route("/console/assets/{name}", get(asset))
+        .route("/console/units/{province}", get(form::wards))
+        .route("/console/find-person", post(form::find_person))
+        .route("/console/drafts", post(drafts::restore))
+        .route("/console/drafts/{id}", post(drafts::keep))
+        .route("/console/drafts/{id}/discard", post(drafts::discard))
 }
 
 async fn home(page: Page) -> Response {

@@ -31,6 +31,7 @@ use banyan_wire::v1::ErrorDetail;
 use banyan_wire::v1::call::Method as Call;
 use bytes::Bytes;
 
+pub use request::translate;
 use routes::{ROUTES, Route};
 
 /// The prefix of every path.

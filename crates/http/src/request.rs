@@ -34,8 +34,15 @@ fn undecodable(_: DecodeError) -> ErrorDetail {
     ErrorDetail::new(Code::NodeFault, "the translated request does not decode")
 }
 
-/// Not generic, so that it is compiled once for all messages.
-fn translate(message: &str, json: &[u8]) -> Result<Vec<u8>, ErrorDetail> {
+/// Encodes the JSON form of the `banyan.v1` message with this name.
+///
+/// # Errors
+/// The JSON is invalid or too large.
+///
+/// # Panics
+/// There is no such message.
+// Not generic, so that it is compiled once for all messages.
+pub fn translate(message: &str, json: &[u8]) -> Result<Vec<u8>, ErrorDetail> {
     let (mut state, mut encoded) = (State::default(), Vec::new());
     state.has_rows = message == ChangeCustomersRequest::NAME;
     let mut reader = serde_json::Deserializer::from_slice(json);

@@ -1,278 +1,178 @@
-//! A one-node registry with one ward of a fixed size, and open work all over the country.
+//! One registry of the sweep: three voters, a province and the matcher, and the calls made to it.
 
 use std::fs;
-use std::ops::Range;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use banyan_client::{Client, Contexts, Options, Submission, new_key};
-use banyan_domain::{DistrictCode, ProvinceCode, Units, WardCode};
-use banyan_drill::cluster::{LocalCluster, PortPolicy};
-use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
+use banyan_drill::cluster::LocalCluster;
+use banyan_drill::receiver::Receiver;
 
-use crate::access::http_client;
-use crate::cli;
-use crate::persons::Persons;
-use crate::systems::banyan::{self, BATCH, READY_WITHIN, Timing};
+use super::calls::{Call, Callers, Transport};
+use super::inputs;
+use super::ranking::Cost;
+use super::table::{Line, Verb};
+use super::values::{Size, Values};
+use crate::cpu;
+use crate::process::{self, Launch, Running};
+use crate::systems::banyan::{self, Timing};
 
-pub(super) const WARD: &str = "16681";
-pub(super) const OFFICER: &str = "ward-officer";
-/// The wards that became [`WARD`] in 2025.
-const MERGED: [&str; 6] = ["16663", "16669", "16672", "16678", WARD, "18013"];
-const CENTRE: &str = "centre@central";
-const RESIDENTS: u64 = 200;
-/// Of this many persons, one has each kind of open work.
-const CYCLE: u64 = 10;
-/// Scatters consecutive numbers over the list of wards.
-const STRIDE: u64 = 7_919;
-const PAST: v1::Date = v1::Date {
-    year: 2025,
-    month: 3,
-    day: 1,
-};
-
-type Ward = (WardCode, DistrictCode, ProvinceCode);
+const WAIT_MAX: Duration = Duration::from_secs(30);
+/// For the work that follows a response, such as the followers' apply.
+const TAIL: Duration = Duration::from_millis(1);
 
 pub(super) struct Registry {
-    _cluster: LocalCluster,
-    pub(super) process: i32,
-    pub(super) origin: String,
-    pub(super) officer: reqwest::Client,
-    pub(super) auditor: reqwest::Client,
+    callers: Callers,
+    values: Values,
+    persons: u64,
+    /// The nodes and their image decoders.
+    processes: Vec<i32>,
+    _matcher: Running,
+    _subscriber: Receiver,
 }
 
 impl Registry {
-    /// The ward's commands come first, so that all `others` follow them in the audit trail.
+    /// Starts an empty registry, and writes the forms of the ward and of `persons` others.
     pub(super) async fn start(
         folder: &Path,
-        port: Option<u16>,
-        others: u64,
+        persons: u64,
+        seed: u64,
         reform: &Path,
     ) -> Result<Self> {
-        fs::create_dir_all(folder)?;
+        let mut values = Values::new(folder);
+        values.add_pool("ward", inputs::ward(folder, seed).await?);
+        values.add_pool("country", inputs::country(folder, persons, seed + 1).await?);
+        inputs::scans(folder)?;
         fs::copy(reform, folder.join("reform.csv")).context("cannot read the reform")?;
-        let mut cluster = cluster(folder, port).await?;
-        cli::run(
-            folder,
-            &format!("pki issue {OFFICER} --dir cluster/pki --area {WARD}"),
-        )
-        .await?;
-        let process = cluster
-            .process_ids()
-            .into_values()
-            .next()
-            .context("no node")?;
-        let node = cluster.topology().first_voter().context("no voter")?;
-        let patient = Options {
-            deadline: READY_WITHIN,
-            try_timeout: READY_WITHIN,
-            ..Options::default()
+
+        let subscriber = Receiver::start().await?;
+        values.set("hook", subscriber.url("hook"));
+        let config = format!(
+            "[checks]\ndigest_every = \"0s\"{}",
+            subscriber.config(folder)?
+        );
+        let topology = folder.join("bench.toml");
+        fs::write(&topology, banyan::topology(Timing::Wide, 1))?;
+        let options =
+            banyan::with_config(&config)(banyan::local(topology, &folder.join("cluster")));
+        LocalCluster::prepare(&options)?.add_abis()?;
+        let matcher_config = folder.join("cluster/abis/abis.toml");
+        let matcher = Launch {
+            name: "banyan-abis".into(),
+            program: std::path::absolute(banyan::server()?)?.with_file_name("banyan-abis"),
+            arguments: vec!["--config".into(), matcher_config.display().to_string()],
+            log: matcher_config.with_extension("log"),
+            user: None,
         };
-        let contexts = Contexts::load(&cluster.layout().pki().join("contexts.toml"))?;
-        let client = |name: &str| -> Result<Client> {
-            Ok(Client::with_options(
-                contexts.context(name)?,
-                patient.clone(),
-            )?)
+        let matcher = matcher.start()?;
+        let mut registry = Self {
+            callers: Callers::new(LocalCluster::start(options).await?, folder),
+            values,
+            persons,
+            processes: Vec::new(),
+            _matcher: matcher,
+            _subscriber: subscriber,
         };
-        let (own, rest): (Vec<_>, _) = Units::first_list()
-            .wards()
-            .partition(|it| MERGED.contains(&it.0.as_str()));
-        cli::run(
-            folder,
-            "--contexts cluster/pki/contexts.toml --as centre@central \
-            unit reform reform.csv --since 2025-07-01 --office C06 --document 1",
-        )
-        .await?;
-        let (persons, city) = (Persons::new()?, client("registrar@central")?);
-        for (office, wards, numbers) in [
-            (OFFICER, own, 0..RESIDENTS),
-            (CENTRE, rest, RESIDENTS..RESIDENTS + others),
-        ] {
-            fill(
-                [&client(CENTRE)?, &client(office)?, &city],
-                &persons,
-                &wards,
-                numbers,
-            )
-            .await?;
+        registry.find_processes();
+        Ok(registry)
+    }
+
+    pub(super) fn find_processes(&mut self) {
+        let nodes = Vec::from_iter(self.callers.cluster.process_ids().into_values());
+        self.processes = process::with_children(&nodes);
+    }
+
+    pub(super) async fn set_up(&mut self, line: &Line) -> Result<()> {
+        let count = if line.verb == Verb::Bulk {
+            self.persons / 1_000
+        } else {
+            1
+        };
+        for _ in 0..count {
+            self.step(line, Size::Small, Transport::Http).await?;
         }
-        Ok(Self {
-            process,
-            origin: format!("https://{}", node.http_endpoint()),
-            officer: http_client(&cluster, OFFICER)?,
-            auditor: http_client(&cluster, "auditor@central")?,
-            _cluster: cluster,
+        Ok(())
+    }
+
+    /// Runs a line without timing it. A response that matters is read as JSON, over HTTP.
+    pub(super) async fn step(
+        &mut self,
+        line: &Line,
+        size: Size,
+        transport: Transport,
+    ) -> Result<()> {
+        let is_read = !line.keep.is_empty() || !line.expected.is_empty();
+        let transport = if is_read { Transport::Http } else { transport };
+        let started = Instant::now();
+        loop {
+            let call = self.call(line, size)?;
+            let response = Box::pin(self.callers.send(&call, transport))
+                .await?
+                .unwrap_or_default();
+            if response.contains(&line.expected) || !line.waits || started.elapsed() > WAIT_MAX {
+                check(line, &response)?;
+                return self.values.keep(&line.keep, &response);
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    /// Returns the mean cost of `count` calls.
+    pub(super) async fn time(
+        &mut self,
+        line: &Line,
+        size: Size,
+        transport: Transport,
+        count: u32,
+    ) -> Result<Cost> {
+        let calls: Vec<Call> = (0..count)
+            .map(|_| self.call(line, size))
+            .collect::<Result<_>>()?;
+        tokio::time::sleep(TAIL).await;
+        let before = self.used()?;
+        for call in &calls {
+            if let Some(response) = Box::pin(self.callers.send(call, transport)).await? {
+                check(line, &response)?;
+            }
+        }
+        tokio::time::sleep(TAIL).await;
+        let after = self.used()?;
+        ensure!(
+            after.nodes_us > before.nodes_us,
+            "cannot read the nodes' CPU time"
+        );
+        Ok(Cost {
+            nodes_us: (after.nodes_us - before.nodes_us) / f64::from(count),
+            cli_us: (after.cli_us - before.cli_us) / f64::from(count),
+        })
+    }
+
+    fn call(&mut self, line: &Line, size: Size) -> Result<Call> {
+        Ok(Call {
+            caller: self.values.expand(&line.caller, size)?,
+            target: self.values.expand(&line.target, size)?,
+            input: self.values.expand(&line.input, size)?,
+            allows_rejections: line.verb == Verb::Bulk,
+        })
+    }
+
+    fn used(&self) -> Result<Cost> {
+        Ok(Cost {
+            nodes_us: self
+                .processes
+                .iter()
+                .filter_map(|&id| cpu::process_us(id))
+                .sum(),
+            cli_us: cpu::ended_children_us()?,
         })
     }
 }
 
-async fn cluster(folder: &Path, port: Option<u16>) -> Result<LocalCluster> {
-    let (file, mut topology) = (
-        folder.join("bench.toml"),
-        banyan::topology_of(Timing::Wide, 1, 0),
-    );
-    let mut options = banyan::local(file.clone(), &folder.join("cluster"));
-    if let Some(first) = port {
-        options.ports = PortPolicy::Topology;
-        for (port, default) in (first..).zip([
-            "peer = 7400",
-            "client = 7500",
-            "http = 7600",
-            "health = 7700",
-        ]) {
-            topology = topology.replace(
-                default,
-                &format!("{}{port}", default.trim_end_matches(char::is_numeric)),
-            );
-        }
-    }
-    fs::write(file, topology)?;
-    let options = banyan::with_config("[checks]\ndigest_every = \"0s\"")(options);
-    Ok(LocalCluster::start(options).await?)
-}
-
-/// Registers persons and opens their work. `city` asks for some of them to move to its province.
-async fn fill(
-    [centre, office, city]: [&Client; 3],
-    persons: &Persons,
-    wards: &[Ward],
-    numbers: Range<u64>,
-) -> Result<()> {
-    submit(centre, numbers.clone().map(|it| form(persons, wards, it))).await?;
-    for (kind, client) in (2..).zip([office, office, office, city]) {
-        let chosen = numbers.clone().filter(|it| it % CYCLE == kind);
-        submit(client, chosen.map(|it| request(persons, it))).await?;
-    }
-    Ok(())
-}
-
-/// The first person of a cycle awaits a PIN, and the second has a stay that has ended.
-fn form(persons: &Persons, wards: &[Ward], number: u64) -> v1::Command {
-    let (ward, district, province) = wards[(number / 3 * STRIDE) as usize % wards.len()];
-    let home = v1::Place {
-        province: province.as_str().into(),
-        district: district.as_str().into(),
-        ward: ward.as_str().into(),
-        detail: "Số 1".into(),
-        ..Default::default()
-    };
-    let mut command = match number % CYCLE {
-        0 => persons.waiting(number, false),
-        _ => persons.registration(number).command,
-    };
-    if let Some(Kind::RegisterPerson(form)) = &mut command.kind
-        && let Some(data) = &mut form.data
-    {
-        data.temporary_residence = (number % CYCLE == 1).then(|| v1::TemporaryStay {
-            place: Some(home.clone()),
-            until: Some(PAST),
-            ..Default::default()
-        });
-        (data.household, data.temporary_absence) = (None, None);
-        data.permanent_residence = Some(home);
-    }
-    command
-}
-
-fn request(persons: &Persons, number: u64) -> v1::Command {
-    let (pin, text) = (persons.registration(number).pin, "measurement".to_owned());
-    let (basis, document, kind) = match number % CYCLE {
-        2 => {
-            let request = v1::RequestCorrection { pin, text };
-            (
-                LegalBasis::Correction,
-                DocumentKind::Other,
-                Kind::RequestCorrection(request.into()),
-            )
-        }
-        3 => {
-            let request = v1::VoidRecord {
-                pin,
-                reason: text,
-                ..Default::default()
-            };
-            (
-                LegalBasis::Correction,
-                DocumentKind::Other,
-                Kind::RequestVoid(request.into()),
-            )
-        }
-        4 => {
-            let request = v1::CardCommand {
-                pin,
-                step: v1::CardStep::Apply.into(),
-                ground: v1::CardGround::FirstIssue.into(),
-                ..Default::default()
-            };
-            (
-                LegalBasis::IdentityCard,
-                DocumentKind::Other,
-                Kind::Card(request.into()),
-            )
-        }
-        _ => {
-            let place = v1::Place {
-                province: "79".into(),
-                ward: "26740".into(),
-                detail: text,
-                ..Default::default()
-            };
-            let request = v1::RequestMove {
-                members: vec![v1::Newcomer {
-                    pin,
-                    ..Default::default()
-                }],
-                place: Some(place),
-                date: Some(v1::Date { month: 8, ..PAST }),
-                consented: true,
-                ..Default::default()
-            };
-            (
-                LegalBasis::Residence,
-                DocumentKind::ResidenceForm,
-                Kind::RequestMove(request.into()),
-            )
-        }
-    };
-    v1::Command {
-        office: "C06".into(),
-        legal_basis: basis.into(),
-        document: Some(v1::SourceDocument {
-            kind: document.into(),
-            number: number.to_string(),
-            issued: None,
-        }),
-        kind: Some(kind),
-    }
-}
-
-/// Most commands must be accepted. The rules refuse some, such as a child's own household.
-async fn submit(client: &Client, commands: impl Iterator<Item = v1::Command>) -> Result<()> {
-    let mut commands = commands
-        .map(|command| Submission {
-            key: new_key(),
-            command,
-        })
-        .peekable();
-    let (mut sent, mut refusals) = (0, Vec::new());
-    while commands.peek().is_some() {
-        let batch = Vec::from_iter(commands.by_ref().take(BATCH));
-        sent += batch.len();
-        for answer in client.submit_batch(batch).await?.answers {
-            refusals.extend(
-                answer
-                    .map_err(|it| it.to_string())
-                    .and_then(banyan::accepted)
-                    .err(),
-            );
-        }
-    }
+fn check(line: &Line, response: &str) -> Result<()> {
+    let (name, expected) = (&line.name, &line.expected);
     ensure!(
-        2 * refusals.len() <= sent,
-        "{} of {sent} commands failed: {:?}",
-        refusals.len(),
-        refusals.first()
+        response.contains(expected.as_str()),
+        "the response to {name} lacks {expected}: {response:.300}"
     );
     Ok(())
 }

@@ -58,7 +58,7 @@ const ARROWS: &[(&str, &str)] = &[
     ),
     (
         "bench",
-        "card client domain drill fingerprint import io issuance matching objects pki synth topology wire",
+        "card client domain drill fingerprint http import io issuance matching objects pki synth topology wire",
     ),
     (
         "chaos-tests",
