@@ -56,7 +56,7 @@ fn centre(not_after: i64) -> Peer {
     Peer(Ok(Arc::new(Authenticated {
         actor,
         not_after,
-        certificate: bytes::Bytes::new(),
+        certificate: Bytes::new(),
     })))
 }
 
@@ -69,7 +69,7 @@ fn numbered(role: Role, number: usize) -> Authenticated {
             authentication: None,
         },
         not_after: i64::MAX,
-        certificate: bytes::Bytes::new(),
+        certificate: Bytes::new(),
     }
 }
 
