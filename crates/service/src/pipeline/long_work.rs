@@ -81,6 +81,8 @@ impl LongWork {
         if size.is_small() {
             return work();
         }
+        // A paced connection polls its new requests once on its own task, which must not block.
+        yield_now().await;
         let _share = self.share_of(caller).acquire_owned().await;
         let _thread = self.threads.acquire().await;
         let (mut work, mut result) = (Some(work), None);
@@ -117,10 +119,19 @@ fn block(work: &mut dyn FnMut()) {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
     use tokio::sync::mpsc::unbounded_channel;
     use tokio::task::JoinSet;
 
     use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn long_work_does_not_begin_in_the_first_poll() {
+        let (long_work, mut has_run) = (LongWork::with_share(2), false);
+        let running = long_work.run("caller", Size::Large, || has_run = true);
+        assert!(running.now_or_never().is_none());
+        assert!(!has_run);
+    }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn a_busy_caller_blocks_neither_the_request_thread_nor_other_callers() {
