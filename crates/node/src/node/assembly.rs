@@ -270,12 +270,7 @@ impl Node {
         if !drained {
             tracing::warn!("requests were still running at the drain deadline and are cut off");
         }
-        if let Some(service) = self.service.get() {
-            self.edge.block_on(async {
-                let _ = tokio::time::timeout(RUNTIME_STOP_MAX, service.long_work.close()).await;
-            });
-        }
-        self.edge.shutdown_timeout(RUNTIME_STOP_MAX);
+        stop_edge(self.edge, self.service.get());
         self.backups.stop();
         self.raft.block_on(async {
             // Leadership may have come back while requests were drained.
@@ -549,4 +544,24 @@ struct Services {
 struct Edges {
     clock: SharedClock,
     metrics: Arc<Metrics>,
+}
+
+/// Shuts down the runtime of the requests, unless long work is still running on it. A task that
+/// returned from that work to a stopped runtime would panic at its next timer, and so abort the
+/// process, perhaps before the last flush.
+fn stop_edge(edge: Runtime, service: Option<&Service>) {
+    let is_idle = service.is_none_or(|service| {
+        let closing = service.long_work.close();
+        edge.block_on(async {
+            tokio::time::timeout(RUNTIME_STOP_MAX, closing)
+                .await
+                .is_ok()
+        })
+    });
+    if is_idle {
+        edge.shutdown_timeout(RUNTIME_STOP_MAX);
+    } else {
+        tracing::warn!("long work is still running, so the stores may not close");
+        std::mem::forget(edge);
+    }
 }
