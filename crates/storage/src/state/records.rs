@@ -108,14 +108,20 @@ impl Snapshot {
     }
 
     pub(super) fn seek(&self, family: Family, from: &[u8], until: &[u8]) -> DBRawIterator<'_> {
+        self.seek_with(ReadOptions::default(), family, from, until)
+    }
+
+    fn seek_with(
+        &self,
+        mut options: ReadOptions,
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+    ) -> DBRawIterator<'_> {
         let reader = self.reader();
-        let mut options = ReadOptions::default();
         options.set_iterate_upper_bound(until);
         options.set_prefix_same_as_start(is_one_record(family, from, until));
-        if self.one_pass {
-            options.fill_cache(false);
-            options.set_readahead_size(1 << 20);
-        }
+        options.fill_cache(!self.one_pass);
         let mut iterator = reader
             .snapshot
             .raw_iterator_cf_opt(reader.family(family), options);
@@ -155,7 +161,15 @@ impl Records for Snapshot {
         until: &[u8],
         visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
-        if self.one_pass || !is_one_record(family, from, until) {
+        if !is_one_record(family, from, until) {
+            let mut options = ReadOptions::default();
+            if self.one_pass {
+                options.set_readahead_size(1 << 20);
+            }
+            let mut iterator = self.seek_with(options, family, from, until);
+            return visit_until(&mut iterator, until, visit);
+        }
+        if self.one_pass {
             return visit_until(&mut self.seek(family, from, until), until, visit);
         }
         self.iterators.lend(family, |iterator| {
