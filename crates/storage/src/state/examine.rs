@@ -16,10 +16,12 @@ mod notes;
 mod parts;
 mod receipts;
 mod stays;
+mod window;
 mod work;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::mem;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -40,6 +42,7 @@ use super::view::{StateView, fault};
 use expected::{Entry, Sum};
 pub use invariant::{Invariant, Violation};
 use notes::Notes;
+use window::Window;
 
 /// Breaches that are told one by one; the others are counted.
 pub const BREACHES_TOLD_MAX: usize = 100;
@@ -289,8 +292,7 @@ impl<S: Records + Sync> StateView<S> {
             mut tally,
             mut found,
         } = Part::default();
-        // Relatives have nearby keys, so this decodes each of their versions about once.
-        let cached = OverlayView::new(self);
+        let mut window = Window::new(&self.records);
         self.visit_whole_of(persons, |whole| {
             let person = whole.newest.person.get();
             let rank = reserved.used_through(person);
@@ -301,18 +303,40 @@ impl<S: Records + Sync> StateView<S> {
             ends = Some((key, [first, rank]));
             found.versions += u64::from(whole.versions);
             let level = self.features()?.index_level(whole.newest.person);
-            let kept = self.kept(whole)?;
-            let entries = self.own_entries(level, whole, kept.as_ref())?;
-            tally.add(entries, level, whole, kept.as_ref(), &mut found);
+            let kept = self.kept(&whole)?;
+            let entries = self.own_entries(level, &whole, kept.as_ref())?;
+            tally.add(&entries, level, &whole, kept.as_ref(), &mut found);
             let versions = Vec::from_iter(whole.earlier.iter().rev().chain([&whole.newest]));
             for fact in Census(level).facts(self, &versions)? {
                 tally.count(fact);
             }
-            tally.expect_work(&cached, &whole.newest)?;
-            self.examine_family(&cached, &whole.newest, &mut found)?;
+            window.push(whole, entries);
+            if window.is_full() {
+                let full = mem::replace(&mut window, Window::new(&self.records));
+                self.examine_window(full, &mut tally, &mut found)?;
+            }
             Ok(!stopped.load(Ordering::Relaxed))
         })?;
+        self.examine_window(window, &mut tally, &mut found)?;
         Ok(Part { ends, tally, found })
+    }
+
+    /// Makes the checks that read more than a person's own versions.
+    fn examine_window(
+        &self,
+        mut window: Window<'_, S>,
+        tally: &mut Tally,
+        found: &mut IntegrityReport,
+    ) -> Result<(), ViewFault> {
+        window.load()?;
+        let view = self.through(window);
+        // Households, and relatives outside the window, are decoded about once.
+        let cached = OverlayView::new(&view);
+        for person in view.records.persons() {
+            tally.expect_work(&cached, person)?;
+            self.examine_family(&cached, person, found)?;
+        }
+        Ok(())
     }
 }
 
@@ -320,15 +344,15 @@ impl<S: Records> StateView<S> {
     /// Goes through all persons by their keys, until `visit` returns false.
     fn visit_whole(
         &self,
-        visit: impl FnMut(&Whole) -> Result<bool, ViewFault>,
+        mut visit: impl FnMut(&Whole) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
-        self.visit_whole_of(0..u64::MAX, visit)
+        self.visit_whole_of(0..u64::MAX, |whole| visit(&whole))
     }
 
     fn visit_whole_of(
         &self,
         persons: Range<u64>,
-        mut visit: impl FnMut(&Whole) -> Result<bool, ViewFault>,
+        mut visit: impl FnMut(Whole) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
         let mut whole: Option<Whole> = None;
         let mut goes_on = true;
@@ -343,14 +367,14 @@ impl<S: Records> StateView<S> {
                     Some(whole) if whole.newest.person == person => whole.older(version),
                     _ => {
                         if let Some(done) = whole.replace(Whole::of(version)) {
-                            goes_on = visit(&done)?;
+                            goes_on = visit(done)?;
                         }
                     }
                 }
                 Ok(goes_on)
             })?;
         match whole {
-            Some(last) if goes_on => visit(&last).map(drop),
+            Some(last) if goes_on => visit(last).map(drop),
             _ => Ok(()),
         }
     }
@@ -453,7 +477,7 @@ impl Tally {
 
     fn add(
         &mut self,
-        entries: Vec<Entry>,
+        entries: &[Entry],
         level: FeatureLevel,
         whole: &Whole,
         kept: Option<&PersonVersion>,
@@ -479,7 +503,7 @@ impl Tally {
         }
         for Entry { key, value } in entries {
             let tag = key.first().copied().unwrap_or_default();
-            self.indexes.entry(tag).or_default().add(&key, &value);
+            self.indexes.entry(tag).or_default().add(key, value);
         }
         if !person.is_test() {
             self.listed += u64::from(!person.is_closed());

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use banyan_domain::{PersonId, PersonVersion, ViewFault};
+use banyan_domain::{PersonId, PersonVersion, VersionNumber, ViewFault};
 use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::generation::{Generation, OwnedReader, Reader};
@@ -68,6 +68,11 @@ pub trait Records {
 
     /// The newest version of a person where it has been read already: what a scan would find. None says nothing.
     fn read_ahead(&self, _person: PersonId) -> Option<&PersonVersion> {
+        None
+    }
+
+    /// As [`Self::read_ahead`], for any version.
+    fn read_ahead_at(&self, _person: PersonId, _version: VersionNumber) -> Option<&PersonVersion> {
         None
     }
 }
@@ -246,7 +251,6 @@ pub fn open<'a>(key: &[u8], value: &'a [u8]) -> Result<&'a [u8], ViewFault> {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::VersionNumber;
     use rand::{Rng as _, SeedableRng as _};
     use rand_chacha::ChaCha8Rng;
 

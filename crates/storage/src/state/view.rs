@@ -121,6 +121,16 @@ impl<S: Records> StateView<S> {
         }
     }
 
+    /// A view of the same state through other `records`.
+    pub(super) fn through<R>(&self, records: R) -> StateView<R> {
+        StateView {
+            records,
+            units: self.units.clone(),
+            features: self.features.clone(),
+            applied: self.applied.clone(),
+        }
+    }
+
     /// The applied position and replicated time; none if nothing was ever applied.
     ///
     /// # Errors
@@ -245,6 +255,9 @@ impl<S: Records> StateView<S> {
         person: PersonId,
         version: VersionNumber,
     ) -> Result<Option<PersonVersion>, ViewFault> {
+        if let Some(known) = self.records.read_ahead_at(person, version) {
+            return Ok(Some(known.clone()));
+        }
         self.records.get(
             Family::Versions,
             &schema::version_key(person, version),

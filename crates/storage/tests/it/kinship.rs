@@ -1,8 +1,9 @@
 //! A few families under seeded commands of every kind: the state always agrees with itself.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+use banyan_domain::cards::CardKey;
 use banyan_domain::{
     Actor, AnnulDeath, BirthDate, CalendarDate, Command, CommandHead, CommandName, CorrectPerson,
     CountryCode, Death, DeathKind, DocumentNumber, Duplicate, DuplicateStep, EndLink, EndResidence,
@@ -11,9 +12,10 @@ use banyan_domain::{
     PersonId, PersonName, PersonVersion, Pin, PinBucket, Place, Position, Principal, ProvinceCode,
     RecordDeath, RegisterHousehold, RegisterPerson, RelatedPerson, Relation, RelationToHead,
     RelationshipKind, ResidenceEnding, Role, Sex, SourceDocument, Text, Timestamp, View as _,
-    VoidRecord, VoidStep, WardCode,
+    ViewFault, VoidRecord, VoidStep, WardCode,
 };
-use banyan_storage::{Applied, EntryKind, StateEntry, StateView, UpgradeStep};
+use banyan_storage::schema::{self, Family};
+use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -355,5 +357,76 @@ fn families_agree_with_themselves_before_during_and_after_an_upgrade() {
         CommandName::EndMarriage,
     ] {
         assert!(accepted.contains(&name), "{name} was never accepted");
+    }
+}
+
+/// Notes each key that is looked up or that a scan passes.
+struct Noted<'a> {
+    memory: &'a Memory,
+    keys: &'a Mutex<Vec<Vec<u8>>>,
+}
+
+impl Records for Noted<'_> {
+    fn get<T>(
+        &self,
+        family: Family,
+        key: &[u8],
+        decode: impl FnOnce(&[u8]) -> Result<T, ViewFault>,
+    ) -> Result<Option<T>, ViewFault> {
+        self.keys.lock().unwrap().push(key.to_vec());
+        self.memory.get(family, key, decode)
+    }
+
+    fn scan(
+        &self,
+        family: Family,
+        from: &[u8],
+        until: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        self.memory.scan(family, from, until, |key, plain| {
+            self.keys.lock().unwrap().push(key.to_vec());
+            visit(key, plain)
+        })
+    }
+}
+
+#[test]
+fn verify_reads_the_versions_and_pins_of_neighbouring_relatives_once() {
+    let mut town = Town {
+        rng: ChaCha8Rng::seed_from_u64(1),
+        memory: Memory::default(),
+        applied: None,
+        index: 0,
+    };
+    town.apply(EntryKind::Upgrade(UpgradeStep {
+        target: FeatureLevel::LATEST,
+        records: 0,
+    }));
+    for who in (0..PERSONS).cycle().take(4 * PERSONS) {
+        let (data, number) = (town.form(who).into(), Numbering::Issued(town.pin(who)));
+        town.submit(Command::RegisterPerson(Box::new(RegisterPerson {
+            data,
+            number,
+            death: None,
+        })));
+    }
+    assert!(town.records().iter().any(|it| !it.links.is_empty()));
+    let keys = Mutex::default();
+    let view = StateView::over(Noted {
+        memory: &town.memory,
+        keys: &keys,
+    });
+    assert_eq!(view.examine(1, |_| true).unwrap().breaches, []);
+    let keys = keys.lock().unwrap();
+    let reads = |key: &[u8]| keys.iter().filter(|it| it.as_slice() == key).count();
+    for key in town.memory.0.keys() {
+        if [schema::VERSION, schema::PIN].contains(&key[0]) {
+            assert_eq!(reads(key), 1, "{key:?}");
+        }
+    }
+    for record in town.records() {
+        let card = schema::cards::key(&CardKey::Latest(record.person));
+        assert_eq!(reads(&card), 0);
     }
 }

@@ -30,7 +30,7 @@ impl<S: Records> StateView<S> {
         if let Some(id) = person.residence.and_then(|it| it.household())
             && person.is_gone()
             && !may_differ
-            && self
+            && cached
                 .household(id)?
                 .is_some_and(|it| it.place != data.permanent_residence)
         {
@@ -81,7 +81,7 @@ impl<S: Records> StateView<S> {
             // A household list links persons who have no PIN yet.
             is_named |= link.pin.is_none() && items.iter().any(|it| it.is_some());
             for pin in &pins {
-                is_named = is_named || self.person_by_pin(pin)? == Some(link.person);
+                is_named = is_named || cached.person_by_pin(pin)? == Some(link.person);
             }
             if !is_named {
                 let what = format!("the record does not name its {}", link.tie.label());
