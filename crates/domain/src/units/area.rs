@@ -218,13 +218,13 @@ impl<'a> Area<'a> {
 }
 
 fn next_province(code: Option<ProvinceCode>) -> Option<ProvinceCode> {
-    ProvinceCode::new(&format!("{:02}", code.map_or(0, |it| it.number() + 1))).ok()
+    ProvinceCode::from_number(code.map_or(0, |it| it.number() + 1))
 }
 
 fn next_district(code: Option<DistrictCode>) -> Option<DistrictCode> {
-    DistrictCode::new(&format!("{:03}", code.map_or(0, |it| it.number() + 1))).ok()
+    DistrictCode::from_number(code.map_or(0, |it| it.number() + 1))
 }
 
 fn next_ward(code: Option<WardCode>) -> Option<WardCode> {
-    WardCode::new(&format!("{:05}", code.map_or(0, |it| it.number() + 1))).ok()
+    WardCode::from_number(code.map_or(0, |it| it.number() + 1))
 }

@@ -26,6 +26,17 @@ macro_rules! digits {
                 if digits.iter().all(u8::is_ascii_digit) { Ok(Self(digits)) } else { Err($rule) }
             }
 
+            /// The code with this number, or `None` if the number has too many digits.
+            #[must_use]
+            pub fn from_number(mut number: usize) -> Option<Self> {
+                let mut digits = [b'0'; $length];
+                for digit in digits.iter_mut().rev() {
+                    *digit += (number % 10) as u8;
+                    number /= 10;
+                }
+                (number == 0).then_some(Self(digits))
+            }
+
             /// The digits as a number.
             pub(crate) fn number(self) -> usize {
                 self.0.iter().fold(0, |number, digit| number * 10 + usize::from(digit - b'0'))

@@ -103,18 +103,17 @@ pub(in crate::state) fn day_bytes(day: Option<CalendarDate>) -> [u8; 4] {
 pub(in crate::state) fn parse_locality(
     [province, high, low, ward @ ..]: [u8; 6],
 ) -> Option<Locality> {
+    fn code<T>(stored: usize, of: fn(usize) -> Option<T>) -> Option<Option<T>> {
+        match stored.checked_sub(1) {
+            Some(number) => of(number).map(Some),
+            None => Some(None),
+        }
+    }
     let district = u16::from_be_bytes([high, low]);
     let ward = u32::from_be_bytes([0, ward[0], ward[1], ward[2]]);
-    let digits = |number: u32, length: usize| {
-        let number = number.checked_sub(1)?;
-        Some(format!("{number:0length$}"))
-    };
-    let province = digits(province.into(), 2).map(|digits| ProvinceCode::new(&digits));
-    let district = digits(district.into(), 3).map(|digits| DistrictCode::new(&digits));
-    let ward = digits(ward, 5).map(|digits| WardCode::new(&digits));
     Some(Locality {
-        province: province.transpose().ok()?,
-        district: district.transpose().ok()?,
-        ward: ward.transpose().ok()?,
+        province: code(province.into(), ProvinceCode::from_number)?,
+        district: code(district.into(), DistrictCode::from_number)?,
+        ward: code(ward as usize, WardCode::from_number)?,
     })
 }
