@@ -165,29 +165,18 @@ impl<'a> Area<'a> {
         let UnitsOn { units, now } = self.list;
         let mut sources = BTreeMap::new();
         let mut pending = Vec::from_iter(self.code.map(|it| (it, now)));
-        loop {
-            let mut parents = BTreeSet::new();
-            while let Some((code, until)) = pending.pop() {
-                if sources.get(&code) >= Some(&until) {
-                    continue;
-                }
-                if sources.insert(code, until).is_none() && level(code) < 2 {
-                    parents.insert(code);
-                }
-                for life in self.lives(code, until) {
-                    pending.extend(life.took.iter().map(|it| (*it, life.from - 1)));
-                }
+        while let Some((code, until)) = pending.pop() {
+            if sources.get(&code) >= Some(&until) {
+                continue;
             }
-            if parents.is_empty() {
-                return sources;
+            if sources.insert(code, until).is_none() && level(code) < 2 {
+                pending.extend(units.ever_below(code).map(|it| (it, now)));
             }
-            let is_below = |life: &Life| life.above.is_some_and(|it| parents.contains(&it.0));
-            let below = units
-                .units
-                .iter()
-                .filter(|it| it.lives.iter().any(is_below));
-            pending.extend(below.map(|it| (it.code, now)));
+            for life in self.lives(code, until) {
+                pending.extend(life.took.iter().map(|it| (*it, life.from - 1)));
+            }
         }
+        sources
     }
 
     fn provinces(&self, mut pending: Vec<AreaCode>) -> BTreeSet<AreaCode> {

@@ -20,6 +20,7 @@ pub(super) fn load() -> Units {
         latest: Vec::new(),
         slugs: Arc::default(),
         origins: OnceLock::new(),
+        below: OnceLock::new(),
         countries: Vec::new(),
         since: Vec::new(),
         entered: Vec::new(),

@@ -18,7 +18,7 @@ pub(crate) mod rules;
 mod state;
 pub(crate) mod withdrawal;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use crate::values::date::CalendarDate;
@@ -55,6 +55,8 @@ pub struct Units {
     slugs: Arc<BTreeMap<ProvinceCode, String>>,
     /// By the province of today, those of which parts belong to it, as the first lists had them that knew the parts. Put together when it is first asked for.
     origins: OnceLock<BTreeMap<AreaCode, Vec<AreaCode>>>,
+    /// The inverse of [`Life::above`] over all lives, built on first use.
+    below: OnceLock<BTreeMap<AreaCode, BTreeSet<AreaCode>>>,
     /// With which digits numbers open of those who were registered abroad, as far as somebody has entered that; none come with the program. The last one counts.
     countries: Vec<CountryChange>,
     /// Since when each reform is in force, in their order.
@@ -169,6 +171,20 @@ impl Units {
         let around = self.newest().province_around(area);
         let origins = self.origins.get_or_init(|| self.all_origins());
         origins.get(&around).map_or(&[], Vec::as_slice)
+    }
+
+    /// The units that have ever been entered directly below a unit.
+    fn ever_below(&self, code: AreaCode) -> impl Iterator<Item = AreaCode> + '_ {
+        let below = self.below.get_or_init(|| {
+            let mut below = BTreeMap::<AreaCode, BTreeSet<AreaCode>>::new();
+            for unit in &self.units {
+                for (above, _) in unit.lives.iter().filter_map(|life| life.above) {
+                    below.entry(above).or_default().insert(unit.code);
+                }
+            }
+            below
+        });
+        below.get(&code).into_iter().flatten().copied()
     }
 
     fn newest(&self) -> UnitsOn<'_> {

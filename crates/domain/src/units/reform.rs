@@ -207,6 +207,7 @@ impl Units {
         after.entered.push(Arc::new(reform.clone()));
         after.digest = digest(&self.digest, reform);
         after.origins = OnceLock::new();
+        after.below = OnceLock::new();
         Ok(after.indexed())
     }
 
