@@ -81,16 +81,12 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         DirectoryKey::Move(number) => [&[MOVE][..], &number.to_be_bytes()].concat(),
         DirectoryKey::LastMove => vec![LAST_MOVE],
         DirectoryKey::OpenMove(person) => [&[OPEN_MOVE][..], &person.0.to_be_bytes()].concat(),
-        DirectoryKey::ListedMove(list, locality, time, number) => {
-            let (time, number) = (order(*list, time.0).to_be_bytes(), number.to_be_bytes());
-            [
-                &[LISTED_MOVE, *list as u8][..],
-                &super::locality_bytes(locality),
-                &time,
-                &number,
-            ]
-            .concat()
-        }
+        DirectoryKey::ListedMove(list, locality, time, number) => [
+            &[LISTED_MOVE, *list as u8][..],
+            &super::locality_bytes(locality),
+            &listed_move_suffix(*list, *time, *number),
+        ]
+        .concat(),
         DirectoryKey::Subject(subject) => [&[SUBJECT], subject.as_str().as_bytes()].concat(),
         DirectoryKey::Correction(person, number) => {
             let number = number.unwrap_or(0).to_be_bytes();
@@ -121,9 +117,22 @@ fn order(list: MoveList, time: i64) -> i64 {
     }
 }
 
-/// The time and number in a key of this list.
-pub(in crate::state) fn listed_move(list: MoveList, key: &[u8]) -> Option<(Timestamp, u32)> {
-    let (time, rest) = key.get(8..)?.split_first_chunk()?;
+/// What follows the locality in a key of this list.
+pub(in crate::state) fn listed_move_suffix(
+    list: MoveList,
+    time: Timestamp,
+    number: u32,
+) -> Vec<u8> {
+    [
+        &order(list, time.0).to_be_bytes()[..],
+        &number.to_be_bytes(),
+    ]
+    .concat()
+}
+
+/// The time and number in a [`listed_move_suffix`].
+pub(in crate::state) fn listed_move(list: MoveList, suffix: &[u8]) -> Option<(Timestamp, u32)> {
+    let (time, rest) = suffix.split_first_chunk()?;
     let time = Timestamp(order(list, i64::from_be_bytes(*time)));
     Some((time, u32::from_be_bytes(*rest.first_chunk()?)))
 }

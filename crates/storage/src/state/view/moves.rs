@@ -1,13 +1,13 @@
 //! The offices' lists of move requests, which are kept by locality.
 
 use banyan_domain::residence::moves::MoveList;
-use banyan_domain::sharing::directory::DirectoryKey;
 use banyan_domain::units::Area;
 use banyan_domain::{Locality, Timestamp, ViewFault};
 
+use super::localities::Next;
 use super::{StateView, fault};
 use crate::state::records::Records;
-use crate::state::schema::{Family, directory, locality_bytes};
+use crate::state::schema::directory;
 
 impl<S: Records> StateView<S> {
     /// Visits the list of each locality of an area, from a time and number on, until `visit`
@@ -17,36 +17,22 @@ impl<S: Records> StateView<S> {
         area: &Area<'_>,
         list: MoveList,
         from: Option<(Timestamp, u32)>,
-        visit: impl FnMut(Timestamp, u32) -> bool,
+        mut visit: impl FnMut(Timestamp, u32) -> bool,
     ) -> Result<(), ViewFault> {
-        let places = self.localities(&[directory::LISTED_MOVE, list as u8], area)?;
-        visit_lists(self, &places, list, from, visit)
-    }
-}
-
-fn visit_lists(
-    view: &StateView<impl Records>,
-    places: &[Locality],
-    list: MoveList,
-    from: Option<(Timestamp, u32)>,
-    mut visit: impl FnMut(Timestamp, u32) -> bool,
-) -> Result<(), ViewFault> {
-    for place in places {
-        let prefix = [
-            &[directory::LISTED_MOVE, list as u8][..],
-            &locality_bytes(place),
-        ]
-        .concat();
-        let until = [&prefix[..], &[u8::MAX; 13]].concat();
-        let from = from.map_or(prefix, |(time, number)| {
-            directory::key(&DirectoryKey::ListedMove(list, *place, time, number))
+        let prefix = [directory::LISTED_MOVE, list as u8];
+        let from = from.map_or_else(Vec::new, |(time, number)| {
+            directory::listed_move_suffix(list, time, number)
         });
-        view.records
-            .scan(Family::Indexes, &from, &until, |key, _| {
-                let (time, number) = directory::listed_move(list, key)
-                    .ok_or_else(|| fault("a move list key does not parse"))?;
-                Ok(visit(time, number))
-            })?;
+        self.scan_area(&prefix, area, Locality::default(), |_, suffix, _| {
+            if suffix < from.as_slice() {
+                return Ok(Next::Suffix(from.clone()));
+            }
+            let (time, number) = directory::listed_move(list, suffix)
+                .ok_or_else(|| fault("a move list key does not parse"))?;
+            Ok(match visit(time, number) {
+                true => Next::Key,
+                false => Next::Locality,
+            })
+        })
     }
-    Ok(())
 }
