@@ -112,10 +112,9 @@ impl Query {
                 from: None,
                 before: self.before,
             };
-            let places = view.work_localities(&Area::new(units, own))?;
             let from = self.from.map_or((None, 0), |(day, id)| (Some(day), id.0));
             let found = range
-                .first(view, &places, from, self.limit + 1)?
+                .first(view, &Area::new(units, own), from, self.limit + 1)?
                 .into_iter();
             return Ok(found
                 .filter_map(|(day, id)| Some((day?, CardId(id))))

@@ -39,12 +39,7 @@ pub(crate) enum Scope {
     /// By record: those that an import made.
     Import(ImportId),
     /// By units and day: what offices in the area have to look at.
-    Tasks {
-        area: AreaCode,
-        by: CalendarDate,
-        /// As for residents.
-        places: OnceLock<Vec<Locality>>,
-    },
+    Tasks { area: AreaCode, by: CalendarDate },
 }
 
 /// Where a person stands in a scope. Pages begin behind one.
@@ -190,11 +185,7 @@ impl Scope {
                 let rule = "cannot be combined with `tasks_by`";
                 faults.0.push(Fault::new("household", rule));
             }
-            return by.map(|by| Self::Tasks {
-                area,
-                by,
-                places: OnceLock::new(),
-            });
+            return by.map(|by| Self::Tasks { area, by });
         }
         Some(Self::Residents {
             area,
@@ -267,16 +258,18 @@ impl Scope {
                     _ => view.visit_due(after, visit),
                 }
             }
-            Self::Tasks { area, by, places } => {
+            Self::Tasks { area, by } => {
                 let after = match after {
                     Some(Stand::Task(task, person)) => Some((task, person)),
                     _ => None,
                 };
-                let places = found(places, || {
-                    view.work_localities(&Area::new(units, Some(*area)))
-                })?;
-                view.visit_all_tasks(places, *by, after.as_ref(), |task, person| {
-                    visit(Stand::Task(task.0, task.1), person, true)
+                let area = Area::new(units, Some(*area));
+                view.visit_all_tasks(&area, *by, after, |task, person| {
+                    Ok(visit(
+                        Stand::Task(task, person),
+                        view.existing(person)?,
+                        true,
+                    ))
                 })
             }
             Self::Residents {

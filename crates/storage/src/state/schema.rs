@@ -64,7 +64,6 @@ use banyan_domain::{
 pub(super) use places::{day_bytes, locality_bytes, parse_locality};
 pub use places::{
     domicile_key, parse_domicile_key, parse_residents_key, parse_task_key, residents_key, task_key,
-    tasks_until,
 };
 pub use tags::{
     AUDIT, CMND, DOMICILE, DUE, EVENT, FORM, FULL_PAGES, HOUSEHOLD, KEY, META, NAME, OFFICER, PAGE,

@@ -309,7 +309,8 @@ impl<S: Records> StateView<S> {
             })
     }
 
-    fn existing(&self, person: PersonId) -> Result<PersonVersion, ViewFault> {
+    /// The newest version of a person to whom an index points. A missing one is a fault.
+    pub fn existing(&self, person: PersonId) -> Result<PersonVersion, ViewFault> {
         self.version(person)?
             .ok_or_else(|| fault(format!("an index points to missing person {person}")))
     }

@@ -1,5 +1,6 @@
 //! Households, and what offices have to look at, against the domain's reference model.
 
+use banyan_domain::units::Area;
 use banyan_domain::{CalendarDate, HouseholdVersion, MemoryView, ShortStay, Timestamp, View as _};
 use banyan_storage::ReadView;
 
@@ -42,16 +43,15 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
     }
 
     let expected: Vec<_> = model.tasks().iter().copied().collect();
-    let mut places: Vec<_> = expected.iter().map(|(task, _)| task.locality).collect();
-    places.dedup();
+    let area = Area::country();
     let last = CalendarDate::new(2_398, 12, 31).unwrap();
     let mut found = Vec::new();
     loop {
         let (before, after) = (found.len(), found.last().copied());
-        view.visit_tasks(&places, last, after.as_ref(), |task, newest| {
-            assert_eq!(task.1, newest.person);
-            found.push(*task);
-            false
+        view.visit_tasks(&area, last, after, |task, person| {
+            assert_eq!(view.existing(person)?.person, person);
+            found.push((task, person));
+            Ok(false)
         })
         .unwrap();
         if found.len() == before {
@@ -61,9 +61,9 @@ pub(crate) fn compare(view: &ReadView, model: &MemoryView) {
     assert_eq!(found, expected);
     for by in expected.iter().filter_map(|(task, _)| task.day) {
         let mut due = Vec::new();
-        view.visit_tasks(&places, by, None, |task, _| {
-            due.push(*task);
-            true
+        view.visit_tasks(&area, by, None, |task, person| {
+            due.push((task, person));
+            Ok(true)
         })
         .unwrap();
         let mut until = expected.clone();

@@ -1,15 +1,16 @@
 //! The work index and the indexes by office: migration, verification and a ward's read cost.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use banyan_domain::registers::WorkQueue;
 use banyan_domain::units::Area;
 use banyan_domain::{
-    AreaCode, Command, FeatureLevel, Numbering, Place, Principal, ProvinceCode, Role, Units,
-    View as _, ViewFault, WardCode,
+    AreaCode, CalendarDate, Command, FeatureLevel, Numbering, PersonId, Place, Principal,
+    ProvinceCode, Role, Units, View as _, ViewFault, WardCode,
 };
-use banyan_storage::schema::Family;
+use banyan_storage::schema::{Family, task_key};
 use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep, WorkRange};
 
 use crate::memory::Memory;
@@ -109,13 +110,18 @@ fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
             StateView::over(Counted(&state.0, &reads)),
             WorkRange::of(WorkQueue::Pins),
         );
-        let places = view
-            .work_localities(&Area::new(units, Some(AreaCode::Ward(own))))
-            .unwrap();
-        assert_eq!(pins.count(&view, Some(&places), |_| true), Ok(ours));
-        assert_eq!(pins.count(&view, None, |_| true), view.count_persons());
+        let area = Area::new(units, Some(AreaCode::Ward(own)));
+        let ranges = std::slice::from_ref(&pins);
+        assert_eq!(
+            view.count_work(Some(&area), ranges, |_, _| true),
+            Ok(vec![ours])
+        );
+        assert_eq!(
+            view.count_work(None, ranges, |_, _| true),
+            Ok(vec![view.count_persons().unwrap()])
+        );
         assert!(
-            pins.first(&view, &places, (None, 0), 25)
+            pins.first(&view, &area, (None, 0), 25)
                 .unwrap()
                 .iter()
                 .map(|it| it.1)
@@ -125,6 +131,69 @@ fn a_ward_reads_no_more_keys_when_the_nation_grows_tenfold() {
         reads.get()
     });
     assert_eq!(small, large);
+}
+
+#[test]
+fn counting_more_queues_reads_no_more_keys() {
+    let (units, province) = (Units::first_list(), ProvinceCode::new("40").unwrap());
+    let ours = units.wards().filter(|(_, _, above)| *above == province);
+    let wards = Vec::from_iter(ours.map(|(ward, ..)| ward).take(40));
+    let (mut state, mut workload) = (State::default(), Workload::import(1));
+    state.upgrade(FeatureLevel::LATEST, 0);
+    state.register(&mut workload, "lan", &wards);
+    let persons = state.view().count_persons().unwrap();
+    assert!(persons > 1);
+    let area = Area::new(units, Some(AreaCode::Province(province)));
+    let count = |queues: &[WorkQueue]| {
+        let reads = Cell::new(0);
+        let ranges = Vec::from_iter(queues.iter().copied().map(WorkRange::of));
+        let view = StateView::over(Counted(&state.0, &reads));
+        let counts = view.count_work(Some(&area), &ranges, |_, _| true);
+        (counts.unwrap(), reads.get())
+    };
+    let (counts, reads) = count(&[WorkQueue::Pins]);
+    assert_eq!(counts, [persons]);
+    let more = [
+        WorkQueue::Reviews,
+        WorkQueue::Pins,
+        WorkQueue::Corrections,
+        WorkQueue::Pins,
+    ];
+    assert_eq!(count(&more), (vec![0, persons, 0, persons], reads));
+}
+
+#[test]
+fn a_page_of_the_countrys_tasks_reads_only_its_own_keys() {
+    let (mut state, mut workload) = (State::default(), Workload::new(5));
+    state.upgrade(FeatureLevel::LATEST, 0);
+    for _ in 0..50 {
+        state.apply(workload.entry(8).0.kind);
+        state.apply(workload.entry_of_life_events().kind);
+    }
+    let by = CalendarDate::new(2_398, 12, 31).unwrap();
+    let page = |after, limit: usize| {
+        let (reads, mut found) = (Cell::new(0), Vec::new());
+        let view = StateView::over(Counted(&state.0, &reads));
+        view.visit_all_tasks(&Area::country(), by, after, |task, person| {
+            found.push((task, person));
+            Ok(found.len() < limit)
+        })
+        .unwrap();
+        (found, reads.get())
+    };
+    let (all, _) = page(None, usize::MAX);
+    assert!(all.len() > 1);
+    for pair in all.windows(2) {
+        let (found, reads) = page(Some(pair[0]), 1);
+        assert_eq!(found, pair[1..]);
+        let [(one, _), (next, _)] = [pair[0], pair[1]];
+        // Each locality in between costs a seek and a key.
+        let [from, until] = [one, next].map(|task| task_key(&task, PersonId(0))[1..7].to_vec());
+        let keys = state.0.0.keys().filter(|key| key[0] == 0xd0);
+        let localities = keys.map(|key| key[1..7].to_vec());
+        let passed = BTreeSet::from_iter(localities.filter(|it| (&from..&until).contains(&it)));
+        assert!(reads <= 5 + 2 * passed.len(), "{reads} reads");
+    }
 }
 
 #[test]

@@ -1,13 +1,13 @@
 //! Maps the API's queues to the work index. Below feature level 4, and for one office's card files,
 //! the older indexes are used instead.
 
-use std::cell::OnceCell;
+use std::collections::BTreeMap;
 
 use banyan_domain::cards::CardState;
 use banyan_domain::registers::{WorkItem, WorkQueue, is_task_for};
 use banyan_domain::units::Area;
 use banyan_domain::values::limits::YEAR_MIN;
-use banyan_domain::{AreaCode, CalendarDate, Locality, TaskKind};
+use banyan_domain::{AreaCode, CalendarDate, TaskKind};
 use banyan_storage::{ReadView, WorkRange};
 use banyan_wire::v1::{ErrorDetail, WorkQueue as Queue};
 
@@ -16,14 +16,6 @@ use super::cursor::Cursor;
 
 const TASK_NOTICE_DAYS: u16 = 15;
 const EXPIRY_NOTICE_DAYS: u16 = 90;
-
-/// The localities of the request's area, found once.
-#[derive(Default)]
-pub(super) struct Places {
-    own: OnceCell<Vec<Locality>>,
-    /// For card queues, if their area is larger.
-    wider: OnceCell<Vec<Locality>>,
-}
 
 impl Walk {
     /// Returns the last due date that a queue of tasks shows.
@@ -92,22 +84,12 @@ impl Walk {
     }
 
     /// Card queues ignore a unit below the province.
-    pub(super) fn places(&self, range: &WorkRange) -> Result<&[Locality], ErrorDetail> {
-        let (reading, own) = (&self.viewer.reading, self.viewer.actor.role.area());
-        let (units, mut area) = (reading.units()?, self.area());
-        if is_of_cards(range) {
-            area = own.or(area.map(|it| units.province_around(it)));
+    pub(super) fn area_of(&self, range: &WorkRange) -> Result<Option<AreaCode>, ErrorDetail> {
+        if !is_of_cards(range) {
+            return Ok(self.area());
         }
-        let known = if area == self.area() {
-            &self.places.own
-        } else {
-            &self.places.wider
-        };
-        if let Some(places) = known.get() {
-            return Ok(places);
-        }
-        let places = reading.read(|view| view.work_localities(&Area::new(units, area)))?;
-        Ok(known.get_or_init(|| places))
+        let (units, own) = (self.viewer.reading.units()?, self.viewer.actor.role.area());
+        Ok(own.or(self.query.unit.map(|it| units.province_around(it))))
     }
 
     fn is_indexed(&self, range: &WorkRange) -> Result<bool, ErrorDetail> {
@@ -117,21 +99,31 @@ impl Walk {
             && self.viewer.reading.read(ReadView::has_work_index)?)
     }
 
-    /// Returns the length of a queue, if the index has it. Reads no record.
-    pub(super) fn indexed_count(&self, queue: Queue) -> Result<Option<u64>, ErrorDetail> {
-        let range = self.range(queue);
-        if !self.is_indexed(&range)? {
-            return Ok(None);
+    /// Returns the lengths of the counted queues that the index has. Reads no record.
+    pub(super) fn indexed_counts(&self) -> Result<BTreeMap<Queue, u64>, ErrorDetail> {
+        let mut by_area = BTreeMap::<Option<AreaCode>, Vec<Queue>>::new();
+        for &queue in &self.query.counted {
+            let range = self.range(queue);
+            if self.is_indexed(&range)? {
+                by_area
+                    .entry(self.area_of(&range)?)
+                    .or_default()
+                    .push(queue);
+            }
         }
-        let places = self.area().map(|_| self.places(&range)).transpose()?;
-        let wanted = |it: &WorkItem| {
-            it.kind
-                .is_none_or(|kind| self.has_task(queue, kind, it.day))
-        };
-        self.viewer
-            .reading
-            .read(|view| range.count(view, places, wanted))
-            .map(Some)
+        let (reading, mut counts) = (&self.viewer.reading, BTreeMap::new());
+        let units = reading.units()?;
+        for (code, queues) in by_area {
+            let area = code.map(|code| Area::new(units, Some(code)));
+            let ranges = Vec::from_iter(queues.iter().map(|queue| self.range(*queue)));
+            let wanted = |at: usize, item: &WorkItem| {
+                item.kind
+                    .is_none_or(|kind| self.has_task(queues[at], kind, item.day))
+            };
+            let found = reading.read(|view| view.count_work(area.as_ref(), &ranges, wanted))?;
+            counts.extend(queues.into_iter().zip(found));
+        }
+        Ok(counts)
     }
 
     /// Returns the next positions in an area's queue, if the index has it. The national indexes
@@ -139,6 +131,7 @@ impl Walk {
     pub(super) fn indexed_after(
         &self,
         queue: Queue,
+        area: &Area<'_>,
         after: Option<Cursor>,
         limit: usize,
     ) -> Result<Option<Vec<Cursor>>, ErrorDetail> {
@@ -146,14 +139,11 @@ impl Walk {
         if self.area().is_none() || !self.is_indexed(&range)? {
             return Ok(None);
         }
-        let (places, from) = (
-            self.places(&range)?,
-            after.map_or((None, 0), |it| (it.day, it.id + 1)),
-        );
+        let from = after.map_or((None, 0), |it| (it.day, it.id + 1));
         let found = self
             .viewer
             .reading
-            .read(|view| range.first(view, places, from, limit))?;
+            .read(|view| range.first(view, area, from, limit))?;
         Ok(Some(
             found
                 .into_iter()

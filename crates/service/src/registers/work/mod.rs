@@ -54,13 +54,10 @@ pub(crate) async fn list_work(
         viewer,
         query,
         deadline,
-        places: index::Places::default(),
     };
     let read = move || {
         let (mut page, others) = walk.page()?;
-        for queue in &walk.query.counted {
-            page.counts.push(walk.count(*queue)?);
-        }
+        page.counts = walk.counts()?;
         Ok((page, others, walk.viewer.reading))
     };
     let (mut page, others, reading) = service.read_apart(context, read).await?;
@@ -102,7 +99,6 @@ struct Walk {
     viewer: Viewer,
     query: Query,
     deadline: Instant,
-    places: index::Places,
 }
 
 impl Walk {
@@ -143,14 +139,20 @@ impl Walk {
         }
     }
 
-    fn count(&self, queue: WorkQueue) -> Result<v1::WorkCount, ErrorDetail> {
-        if let Some(items) = self.indexed_count(queue)? {
-            return Ok(v1::WorkCount {
+    fn counts(&self) -> Result<Vec<v1::WorkCount>, ErrorDetail> {
+        let indexed = self.indexed_counts()?;
+        let count = |&queue: &WorkQueue| match indexed.get(&queue) {
+            Some(&items) => Ok(v1::WorkCount {
                 queue: queue.into(),
                 items,
                 at_least: false,
-            });
-        }
+            }),
+            None => self.count_entries(queue),
+        };
+        self.query.counted.iter().map(count).collect()
+    }
+
+    fn count_entries(&self, queue: WorkQueue) -> Result<v1::WorkCount, ErrorDetail> {
         let budget = if queue == self.query.listed {
             TOTAL_ENTRIES_MAX
         } else {

@@ -52,6 +52,7 @@ pub(super) struct Source<'a> {
     query: &'a Query,
     queue: Queue,
     units: UnitsOn<'a>,
+    area: Area<'a>,
     /// The localities of the list of residents.
     places: Vec<Locality>,
 }
@@ -60,10 +61,9 @@ impl<'a> Source<'a> {
     pub(super) fn new(walk: &'a Walk, queue: Queue) -> Result<Self, ErrorDetail> {
         let Walk { viewer, query, .. } = walk;
         let (units, mut places) = (viewer.reading.units()?, Vec::new());
+        let area = Area::new(units, walk.area_of(&walk.range(queue))?);
         if queue == Queue::Residents {
-            let counts = viewer
-                .reading
-                .read(|view| view.resident_counts(&Area::new(units, walk.area())))?;
+            let counts = viewer.reading.read(|view| view.resident_counts(&area))?;
             places.extend(counts.into_iter().map(|it| it.0));
         }
         Ok(Self {
@@ -72,6 +72,7 @@ impl<'a> Source<'a> {
             query,
             queue,
             units,
+            area,
             places,
         })
     }
@@ -80,7 +81,10 @@ impl<'a> Source<'a> {
         if matches!(self.queue, Queue::Tasks | Queue::Duplicates | Queue::Voids) {
             return self.tasks(after);
         }
-        if let Some(found) = self.walk.indexed_after(self.queue, after, CHUNK)? {
+        if let Some(found) = self
+            .walk
+            .indexed_after(self.queue, &self.area, after, CHUNK)?
+        {
             return found
                 .into_iter()
                 .map(|it| Ok((it, self.indexed(it.id)?)))
@@ -146,43 +150,31 @@ impl<'a> Source<'a> {
             ))
         });
         let by = self.walk.tasks_by(self.queue);
-        let places = self.walk.places(&self.walk.range(self.queue))?;
         let mut chunk = Vec::new();
-        let visit = |&(
-            Task {
-                locality,
-                day,
-                kind,
-            },
-            id,
-        ): &(Task, PersonId),
-                     person| {
-            let task = Some(v1::Task {
-                kind: kind.code(),
-                by: day.map(date_to_wire),
-                ..Default::default()
-            });
-            let cursor = Cursor {
-                locality,
-                day,
-                rank: kind.code().cast_unsigned(),
-                id: id.get(),
-            };
-            let details = v1::WorkItem {
-                task,
-                ..Default::default()
-            };
-            chunk.push((
-                cursor,
-                self.walk
-                    .has_task(self.queue, kind, day)
-                    .then(|| entry(person, details)),
-            ));
-            chunk.len() < CHUNK
-        };
-        self.viewer
-            .reading
-            .read(|view| view.visit_all_tasks(places, by, after.as_ref(), visit))?;
+        self.viewer.reading.read(|view| {
+            view.visit_all_tasks(&self.area, by, after, |task, person| {
+                let cursor = Cursor {
+                    locality: task.locality,
+                    day: task.day,
+                    rank: task.kind.code().cast_unsigned(),
+                    id: person.get(),
+                };
+                let mut found = None;
+                if self.walk.has_task(self.queue, task.kind, task.day) {
+                    let details = v1::WorkItem {
+                        task: Some(v1::Task {
+                            kind: task.kind.code(),
+                            by: task.day.map(date_to_wire),
+                            ..Default::default()
+                        }),
+                        ..Default::default()
+                    };
+                    found = Some(entry(view.existing(person)?, details));
+                }
+                chunk.push((cursor, found));
+                Ok(chunk.len() < CHUNK)
+            })
+        })?;
         Ok(chunk)
     }
 

@@ -92,10 +92,9 @@ fn open_in_area(
     let (mut page, mut records, mut examined) = (Page::default(), Vec::new(), 0);
     reading.read(|view| {
         if area.is_some() && view.has_work_index()? {
-            let places = view.work_localities(&Area::new(units, area))?;
             let found = WorkRange::of(WorkQueue::Corrections).first(
                 view,
-                &places,
+                &Area::new(units, area),
                 (None, from.0),
                 limit + 1,
             )?;

@@ -71,17 +71,6 @@ pub fn parse_task_key(key: &[u8]) -> Option<(Task, PersonId)> {
     Some((task, person))
 }
 
-/// Where the tasks of exactly these units begin, and the first key behind those that are due on a day.
-#[must_use]
-pub fn tasks_until(locality: &Locality, day: CalendarDate) -> [[u8; 11]; 2] {
-    [None, Some(day.next())].map(|day| {
-        let mut key = [TASK; 11];
-        key[1..7].copy_from_slice(&locality_bytes(locality));
-        key[7..].copy_from_slice(&day_bytes(day));
-        key
-    })
-}
-
 /// The digits of each unit as a number and one more: zero is for none.
 pub(in crate::state) fn locality_bytes(locality: &Locality) -> [u8; 6] {
     let number = |digits: Option<&str>| digits.map_or(0, |digits| decimal(digits.as_bytes()) + 1);

@@ -5,40 +5,41 @@
 //! | 0xd0 | locality 6, queue 1, day 4, kind of task 1, record or card file 8 | empty |
 //! | 0xd1 | queue 1, day 4, kind of task 1 | the country's items 8 |
 //!
-//! The locality comes first, so that one search for an area's localities serves all its queues.
+//! The locality comes first, so that one pass over an area serves all its queues.
 
 use banyan_domain::registers::{WorkEntry, WorkItem, WorkQueue};
-use banyan_domain::{CalendarDate, Locality, TaskKind};
+use banyan_domain::{CalendarDate, TaskKind};
 
 use super::tags::{WORK, WORK_COUNT};
 use super::{day_bytes, locality_bytes};
 
-/// The prefix of a locality's queue or, with `None`, of the queue's counts.
-pub(in crate::state) fn prefix(locality: Option<&Locality>, queue: WorkQueue) -> Vec<u8> {
-    let queue = match queue {
+pub(in crate::state) fn queue_byte(queue: WorkQueue) -> u8 {
+    match queue {
         WorkQueue::Tasks => 1,
         WorkQueue::Pins => 2,
         WorkQueue::Corrections => 3,
         WorkQueue::Reviews => 4,
         WorkQueue::Cards(state) => 0x80 + state as u8,
-    };
-    match locality {
-        Some(it) => [&[WORK][..], &locality_bytes(it), &[queue]].concat(),
-        None => vec![WORK_COUNT, queue],
     }
 }
 
 pub(in crate::state) fn key((locality, item): &WorkEntry) -> Vec<u8> {
     [
-        &prefix(Some(locality), item.queue)[..],
-        &class(item),
-        &item.id.to_be_bytes(),
+        &[WORK][..],
+        &locality_bytes(locality),
+        &[queue_byte(item.queue)],
+        &item_bytes(item),
     ]
     .concat()
 }
 
 pub(in crate::state) fn count_key(item: &WorkItem) -> Vec<u8> {
-    [&prefix(None, item.queue)[..], &class(item)].concat()
+    [&[WORK_COUNT, queue_byte(item.queue)][..], &class(item)].concat()
+}
+
+/// What follows the queue in an item's key.
+pub(in crate::state) fn item_bytes(item: &WorkItem) -> Vec<u8> {
+    [&class(item)[..], &item.id.to_be_bytes()].concat()
 }
 
 fn class(item: &WorkItem) -> [u8; 5] {
@@ -46,7 +47,7 @@ fn class(item: &WorkItem) -> [u8; 5] {
     [high, low, month, day, item.kind.map_or(0, |it| it as u8)]
 }
 
-/// Parses what follows a [`prefix`]. The item of a count has the id 0.
+/// Parses what follows the queue in a key. The item of a count has the id 0.
 pub(in crate::state) fn parse(queue: WorkQueue, rest: &[u8]) -> Option<WorkItem> {
     let (&[high, low, month, day, kind], id) = rest.split_first_chunk()?;
     let year = u16::from_be_bytes([high, low]);

@@ -1,56 +1,80 @@
-//! What offices have to look at, unit by unit.
+//! An area's tasks, by locality and then by day.
 
-use banyan_domain::{CalendarDate, Locality, PersonId, PersonVersion, Task, ViewFault};
-use rocksdb::ReadOptions;
+use banyan_domain::registers::{WorkQueue, task_entry};
+use banyan_domain::units::Area;
+use banyan_domain::{CalendarDate, PersonId, Task, ViewFault};
 
-use super::pages::Newest;
-use super::{ReadView, fault};
-use crate::state::records::{open, unread};
-use crate::state::schema;
+use super::localities::Next;
+use super::{StateView, fault};
+use crate::state::records::Records;
+use crate::state::schema::{day_bytes, tags, work};
 
-impl ReadView {
-    /// Calls `visit` with what ends by the end of a day, or is to be done now, in these places, and with the newest version of each person, until it returns
-    /// false. The places are in ascending order; in each, tasks come by day, after the one given.
-    ///
-    /// # Errors
-    /// [`ViewFault`]; an index entry without a person is one.
+impl<S: Records> StateView<S> {
+    /// Visits the records' tasks that are undated or due by a day, from the one that follows
+    /// `after`, until `visit` returns false.
     pub fn visit_tasks(
         &self,
-        places: &[Locality],
+        area: &Area<'_>,
         by: CalendarDate,
-        after: Option<&(Task, PersonId)>,
-        mut visit: impl FnMut(&(Task, PersonId), PersonVersion) -> bool,
+        after: Option<(Task, PersonId)>,
+        visit: impl FnMut(Task, PersonId) -> Result<bool, ViewFault>,
     ) -> Result<(), ViewFault> {
-        let reader = self.reader();
-        let mut newest = Newest::of(reader, false);
-        for locality in places {
-            let [first, end] = schema::tasks_until(locality, by);
-            let from = match after {
-                Some((task, _)) if *locality < task.locality => continue,
-                Some((task, person)) if *locality == task.locality => {
-                    schema::task_key(task, PersonId(person.get() + 1)).to_vec()
-                }
-                _ => first.to_vec(),
-            };
-            let mut options = ReadOptions::default();
-            options.set_iterate_upper_bound(end);
-            options.fill_cache(false);
-            let mut iterator = reader.snapshot.raw_iterator_cf_opt(reader.indexes, options);
-            iterator.seek(from);
-            while let Some((key, value)) = iterator.item() {
-                let task = parse(key)?;
-                open(key, value)?;
-                if !visit(&task, newest.version(task.1)?) {
-                    return Ok(());
-                }
-                iterator.next();
-            }
-            iterator.status().map_err(|error| unread(&error))?;
-        }
-        Ok(())
+        self.scan_tasks(tags::TASK, &[], area, by, after, visit)
     }
-}
 
-fn parse(key: &[u8]) -> Result<(Task, PersonId), ViewFault> {
-    schema::parse_task_key(key).ok_or_else(|| fault("a TASK key does not parse"))
+    /// Like [`Self::visit_tasks`], but includes the registers' tasks once they are indexed.
+    pub fn visit_all_tasks(
+        &self,
+        area: &Area<'_>,
+        by: CalendarDate,
+        after: Option<(Task, PersonId)>,
+        visit: impl FnMut(Task, PersonId) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        if !self.has_work_index()? {
+            return self.visit_tasks(area, by, after, visit);
+        }
+        let queue = [work::queue_byte(WorkQueue::Tasks)];
+        self.scan_tasks(tags::WORK, &queue, area, by, after, visit)
+    }
+
+    /// The keys of the two indexes differ only in `tag` and `queue`. In both, tasks are the first
+    /// keys of a locality.
+    fn scan_tasks(
+        &self,
+        tag: u8,
+        queue: &[u8],
+        area: &Area<'_>,
+        by: CalendarDate,
+        after: Option<(Task, PersonId)>,
+        mut visit: impl FnMut(Task, PersonId) -> Result<bool, ViewFault>,
+    ) -> Result<(), ViewFault> {
+        let until = [queue, &day_bytes(Some(by.next()))].concat();
+        let (first, from) = after
+            .map(|(task, person)| task_entry(task, PersonId(person.get() + 1)))
+            .map(|(locality, item)| (locality, [queue, &work::item_bytes(&item)].concat()))
+            .unwrap_or_default();
+        self.scan_area(&[tag], area, first, |locality, suffix, _| {
+            if suffix >= until.as_slice() {
+                return Ok(Next::Locality);
+            }
+            if locality == first && suffix < from.as_slice() {
+                return Ok(Next::Suffix(from.clone()));
+            }
+            let item = suffix
+                .strip_prefix(queue)
+                .and_then(|rest| work::parse(WorkQueue::Tasks, rest))
+                .ok_or_else(|| fault("the key of a task does not parse"))?;
+            let task = Task {
+                locality,
+                day: item.day,
+                kind: item
+                    .kind
+                    .ok_or_else(|| fault("a task has an unknown kind"))?,
+            };
+            Ok(match visit(task, PersonId(item.id))? {
+                true => Next::Key,
+                false => Next::Stop,
+            })
+        })
+    }
 }
