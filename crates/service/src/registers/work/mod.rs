@@ -21,7 +21,7 @@ use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 use cursor::Cursor;
 use query::Query;
-use sources::{Entry, Source};
+use sources::{CHUNK, Entry, Source};
 
 /// The entries examined for a page. A count that the work index cannot give examines fewer: the
 /// second bound for the listed queue, and the third for any other.
@@ -103,15 +103,16 @@ struct Walk {
 
 impl Walk {
     /// Offers entries to `take` until it declines one or the budget is spent, and returns where to
-    /// resume. `None` is the end of the queue.
+    /// resume. `None` is the end of the queue. `expected` entries are read first.
     fn run(
         &self,
         queue: WorkQueue,
         mut after: Option<Cursor>,
+        expected: usize,
         budget: usize,
         mut take: impl FnMut(Entry) -> Result<bool, ErrorDetail>,
     ) -> Result<Option<Cursor>, ErrorDetail> {
-        let source = Source::new(self, queue)?;
+        let mut source = Source::new(self, queue, expected.min(CHUNK))?;
         let mut examined = 0;
         loop {
             let chunk = source.after(after)?;
@@ -122,6 +123,7 @@ impl Walk {
                 return Ok(after);
             }
             examined += chunk.len();
+            source.size = CHUNK;
             for (cursor, entry) in chunk {
                 if let Some(entry) = entry
                     && (crate::mistakes::amendments::awaits_reinstatement(&entry.person)
@@ -159,7 +161,7 @@ impl Walk {
             COUNT_ENTRIES_MAX
         };
         let mut items = 0;
-        let rest = self.run(queue, None, budget, |_| {
+        let rest = self.run(queue, None, CHUNK, budget, |_| {
             items += 1;
             Ok(true)
         })?;
@@ -176,7 +178,9 @@ impl Walk {
         let (units, day) = (viewer.reading.units()?, viewer.reading.day());
         let (mut items, mut room) = (Vec::new(), ResponseBudget::default());
         let mut others = Vec::new();
-        let rest = self.run(query.listed, query.after, PAGE_ENTRIES_MAX, |entry| {
+        // One more entry shows whether another page follows.
+        let (queue, expected) = (query.listed, query.limit + 1);
+        let rest = self.run(queue, query.after, expected, PAGE_ENTRIES_MAX, |entry| {
             if !query.matches(&entry) {
                 return Ok(true);
             }

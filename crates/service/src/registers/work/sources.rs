@@ -24,7 +24,7 @@ use crate::cards::viewer::Viewer;
 use crate::pipeline::redaction::judge;
 use crate::sharing::directory::corrections;
 
-const CHUNK: usize = 100;
+pub(super) const CHUNK: usize = 100;
 /// A log entry has up to 1,000 commands.
 const CHUNK_LOG_ENTRIES: u64 = 4;
 const RECENT_DAYS: u16 = 7;
@@ -55,10 +55,12 @@ pub(super) struct Source<'a> {
     area: Area<'a>,
     /// The localities of the list of residents.
     places: Vec<Locality>,
+    /// The most positions in the next chunk.
+    pub(super) size: usize,
 }
 
 impl<'a> Source<'a> {
-    pub(super) fn new(walk: &'a Walk, queue: Queue) -> Result<Self, ErrorDetail> {
+    pub(super) fn new(walk: &'a Walk, queue: Queue, size: usize) -> Result<Self, ErrorDetail> {
         let Walk { viewer, query, .. } = walk;
         let (units, mut places) = (viewer.reading.units()?, Vec::new());
         let area = Area::new(units, walk.area_of(&walk.range(queue))?);
@@ -74,6 +76,7 @@ impl<'a> Source<'a> {
             units,
             area,
             places,
+            size,
         })
     }
 
@@ -83,7 +86,7 @@ impl<'a> Source<'a> {
         }
         if let Some(found) = self
             .walk
-            .indexed_after(self.queue, &self.area, after, CHUNK)?
+            .indexed_after(self.queue, &self.area, after, self.size)?
         {
             return found
                 .into_iter()
@@ -102,7 +105,7 @@ impl<'a> Source<'a> {
                 let files = self
                     .viewer
                     .reading
-                    .read(|view| view.card_backlog(Backlog::Review, CardId(id), CHUNK))?;
+                    .read(|view| view.card_backlog(Backlog::Review, CardId(id), self.size))?;
                 self.files(files.into_iter().map(|it| Cursor::at(it.0)))
             }
             _ => self.cards(after),
@@ -172,7 +175,7 @@ impl<'a> Source<'a> {
                     found = Some(entry(view.existing(person)?, details));
                 }
                 chunk.push((cursor, found));
-                Ok(chunk.len() < CHUNK)
+                Ok(chunk.len() < self.size)
             })
         })?;
         Ok(chunk)
@@ -184,7 +187,7 @@ impl<'a> Source<'a> {
             let is_ours =
                 self.covers(Domicile::of(&person.data).locality) && self.may_read(&person);
             chunk.push((cursor, is_ours.then(|| entry(person, Default::default()))));
-            chunk.len() < CHUNK
+            chunk.len() < self.size
         };
         let after = after.map(
             |Cursor {
@@ -258,7 +261,7 @@ impl<'a> Source<'a> {
                 if is_ours || examined.is_multiple_of(CHUNK) {
                     records.push((record, is_ours));
                 }
-                records.len() < CHUNK
+                records.len() < self.size
             })
         })?;
         let read = |(record, is_ours): (PersonId, bool)| {
@@ -308,7 +311,7 @@ impl<'a> Source<'a> {
             .rev()
         {
             if CalendarDate::in_viet_nam(record.time).days_later(RECENT_DAYS) <= *today
-                || chunk.len() == CHUNK
+                || chunk.len() == self.size
             {
                 return Ok(chunk);
             }
@@ -371,10 +374,10 @@ impl<'a> Source<'a> {
             from: after
                 .and_then(|it| Some((it.day?, CardId(it.id + 1))))
                 .max(range.from.map(|day| (day, CardId(0)))),
-            limit: CHUNK,
+            limit: self.size,
         };
         let files = reading.read(|view| files.entries(view, self.units, actor.role.area()))?;
-        self.files(files.into_iter().take(CHUNK).map(|(day, id)| Cursor {
+        self.files(files.into_iter().take(self.size).map(|(day, id)| Cursor {
             day: Some(day),
             ..Cursor::at(id.0)
         }))
