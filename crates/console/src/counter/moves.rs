@@ -21,19 +21,29 @@ const LISTS: [(MoveList, &str, &str); 3] = [
 const RECENT_DAYS: u32 = 7;
 const OLDER_DAYS: u32 = 90;
 
+async fn count(page: &Page, list: MoveList) -> Result<u64, Failure> {
+    let query = v1::ListMovesRequest {
+        list: list.into(),
+        days: RECENT_DAYS,
+        count_only: true,
+        ..Default::default()
+    };
+    Ok(find(page, query).await?.total)
+}
+
 /// The title, address and length of each list.
 pub(crate) async fn counts(page: &Page) -> Result<[(&'static str, &'static str, u64); 3], Failure> {
     let mut counts = LISTS.map(|(_, title, path)| (title, path, 0));
-    for (count, (list, ..)) in counts.iter_mut().zip(LISTS) {
-        let query = v1::ListMovesRequest {
-            list: list.into(),
-            days: RECENT_DAYS,
-            count_only: true,
-            ..Default::default()
-        };
-        count.2 = find(page, query).await?.total;
+    for (row, (list, ..)) in counts.iter_mut().zip(LISTS) {
+        row.2 = count(page, list).await?;
     }
     Ok(counts)
+}
+
+/// The same for the requests that this office must confirm.
+pub(super) async fn to_confirm(page: &Page) -> Result<(&'static str, &'static str, u64), Failure> {
+    let [(list, title, path), ..] = LISTS;
+    Ok((title, path, count(page, list).await?))
 }
 
 pub(super) async fn list(page: Page, input: Input) -> Reply {

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::OFFICES;
 use crate::queue::{self, PAGE_SIZE, parameter};
 use crate::work::{self, RECORDS, Tab, Work};
-use crate::{Input, Page, Reply, person, ui};
+use crate::{Failure, Input, Page, Reply, person, ui};
 
 pub(super) async fn list(page: Page) -> Reply {
     let queue = work::chosen(&page, &[RECORDS, &[WorkQueue::Recent]].concat())?;
@@ -64,7 +64,8 @@ async fn show(page: &Page, queue: WorkQueue) -> Reply {
     });
     let list = work.list(page, heads, rows.collect()).start(first);
     let mut tabs = work.tabs(page, RECORDS);
-    tabs.extend(moves(page).await.into_iter().take(1));
+    let to_confirm = super::moves::to_confirm(page).await;
+    tabs.extend(move_tabs(page, to_confirm.map(|it| [it])));
     if let Some([(_, path, count, _), _]) = crate::outbox::open_tabs(page) {
         tabs.push((page.t("outbox.task"), path, count, false));
     }
@@ -82,8 +83,15 @@ async fn show(page: &Page, queue: WorkQueue) -> Reply {
 
 /// The lists of move requests, beginning with those that this office must confirm.
 pub(crate) async fn moves(page: &Page) -> Vec<Tab> {
+    move_tabs(page, super::moves::counts(page).await)
+}
+
+fn move_tabs<const N: usize>(
+    page: &Page,
+    counts: Result<[(&'static str, &'static str, u64); N], Failure>,
+) -> Vec<Tab> {
     const PATH: &str = "/console/counter/moves";
-    match super::moves::counts(page).await {
+    match counts {
         Ok(lists) => Vec::from(lists.map(|(label, path, count)| {
             (
                 page.t(label),
