@@ -151,8 +151,8 @@ impl Table {
 struct Column {
     /// For each record, an index into `entries`.
     cells: Vec<u32>,
-    /// The further cells of records that have several values.
-    other_cells: HashMap<u32, Vec<u32>>,
+    /// All cells of the records that have several values.
+    several: HashMap<u32, Vec<u32>>,
     entries: Vec<Entry>,
     entry_by_value: HashMap<Arc<str>, u32>,
     group_by_key: HashMap<Box<str>, u32>,
@@ -183,9 +183,11 @@ impl Column {
     }
 
     fn all(&self, record: u32) -> impl Iterator<Item = &Entry> {
-        let others = self.other_cells.get(&record).into_iter().flatten();
-        let others = others.map(|&cell| &self.entries[cell as usize]);
-        self.entry(record).into_iter().chain(others)
+        let only = std::slice::from_ref(&self.cells[record as usize]);
+        let cells = self.several.get(&record).map_or(only, Vec::as_slice);
+        cells
+            .iter()
+            .filter_map(|&cell| self.entries.get(cell as usize))
     }
 
     fn add(&mut self, record: u32, cell: u32) -> bool {
@@ -197,11 +199,11 @@ impl Column {
             *first = cell;
             self.present += 1;
         } else {
-            let others = self.other_cells.entry(record).or_default();
-            if others.contains(&cell) || others.len() == OTHER_VALUES_MAX {
+            let cells = self.several.entry(record).or_insert_with(|| vec![*first]);
+            if cells.contains(&cell) || cells.len() > OTHER_VALUES_MAX {
                 return false;
             }
-            others.push(cell);
+            cells.push(cell);
         }
         self.group_sizes[self.entries[cell as usize].group as usize] += 1;
         true
