@@ -13,7 +13,7 @@ mod likeness;
 mod namesakes;
 mod overlay;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -26,7 +26,8 @@ use crate::{
     PersonField, PersonId, PersonName, PersonVersion, Reason, RegisterPerson, UnitsOn,
     VersionNumber, View, ViewFault, WardCode,
 };
-use namesakes::CommonNames;
+use namesakes::Bearers;
+pub use namesakes::Namesakes;
 use overlay::Overlay;
 
 /// Starts the number that the reader gives to a household which has none.
@@ -123,6 +124,11 @@ pub enum RowDoubt {
         "has a head who resembles a registered person: import this row again with the head's, once that is decided"
     )]
     SimilarHead,
+    #[error(
+        "has too many namesakes to compare: give the person's PIN, or the ward and full birth \
+         date, or confirm with --distinct that this is a new person"
+    )]
+    TooManyCandidates,
 }
 
 /// The class of a row.
@@ -174,11 +180,17 @@ impl RowVerdict {
             outdated: Vec::new(),
         }
     }
+
+    const fn too_many_candidates() -> Self {
+        let class = RowClass::Ambiguous(RowDoubt::TooManyCandidates, None);
+        Self::of(class, RowKey::Content)
+    }
 }
 
 /// What the classifier needs beyond the [`View`].
 pub trait RowContext {
-    /// The open records in an area with this full or given name, and this birth date or its year.
+    /// Up to `limit` open records with this full or given name, and this birth date or its year.
+    /// They are in the area, or had the name formerly. A few others may be among them.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -187,7 +199,8 @@ pub trait RowContext {
         name: &PersonName,
         born: Option<BirthDate>,
         area: AreaCode,
-    ) -> Result<Vec<PersonId>, ViewFault>;
+        limit: usize,
+    ) -> Result<Namesakes, ViewFault>;
 
     /// Whether the caller may read all of a record that says this.
     ///
@@ -206,7 +219,7 @@ pub struct Classifier<'a, C> {
     has_indexes: bool,
     /// The codes that each ward's land has had.
     former_wards: RefCell<BTreeMap<AreaCode, Vec<WardCode>>>,
-    common_names: RefCell<CommonNames>,
+    bearers: RefCell<Bearers>,
 }
 
 /// A row, with its places read by its date.
@@ -216,6 +229,8 @@ struct Row<'a> {
     terms: &'a RowTerms,
     import: Option<ImportId>,
     is_numbered_by_position: bool,
+    /// How many of its searches were incomplete.
+    limits_reached: Cell<usize>,
 }
 
 impl Row<'_> {
@@ -299,7 +314,7 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             today,
             has_indexes: Feature::TermIndex.is_on(view.features()?),
             former_wards: RefCell::default(),
-            common_names: RefCell::default(),
+            bearers: RefCell::default(),
         })
     }
 
@@ -330,17 +345,27 @@ impl<'a, C: RowContext> Classifier<'a, C> {
                 _ => None,
             },
             is_numbered_by_position: terms.is_numbered_by_position && self.has_indexes,
+            limits_reached: Cell::new(0),
         };
         let holder = match (form.number.issued(), &form.data.cmnd) {
             (Some(pin), _) => self.view.person_by_pin(pin)?.zip(Some(RowKey::Pin)),
             (None, Some(cmnd)) => self.view.person_by_cmnd(cmnd)?.zip(Some(RowKey::Cmnd)),
             (None, None) => None,
         };
-        match holder {
-            Some((person, key)) => self.by_number(&row, self.record(&row, person)?, key),
-            None => self.by_content(&row),
-        }
-        .map(Some)
+        let verdict = match holder {
+            Some((person, key)) => self.by_number(&row, self.record(&row, person)?, key)?,
+            None => self.by_content(&row)?,
+        };
+        // An omitted record could be the row's own, or fit it as well as the one that was found.
+        let needs_all = match verdict.class {
+            RowClass::New(..) => !terms.is_distinct || terms.update.is_some(),
+            RowClass::Changed(_) => true,
+            RowClass::Same | RowClass::Stale | RowClass::Ambiguous(..) => false,
+        };
+        Ok(Some(match needs_all && row.limits_reached.get() > 0 {
+            true => RowVerdict::too_many_candidates(),
+            false => verdict,
+        }))
     }
 
     /// All versions of a record, oldest first.
@@ -572,6 +597,7 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             }
         }
         let is_renamed = !data.name.is_spelling_of(&stored.name);
-        Ok((is_renamed && self.has_twin(newest, &data.name)?).then_some((RowDoubt::Twin, None)))
+        Ok((is_renamed && self.has_twin(row, newest, &data.name)?)
+            .then_some((RowDoubt::Twin, None)))
     }
 }

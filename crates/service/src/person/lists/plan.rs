@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
-use banyan_domain::person::{Classifier, RowClass, RowContext, RowTerms, correction_key};
+use banyan_domain::person::{
+    Classifier, Namesakes, RowClass, RowContext, RowTerms, correction_key,
+};
 use banyan_domain::{
     Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
     PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
@@ -16,9 +18,6 @@ use banyan_wire::{change_refused, doubt_to_wire, report_to_wire, update_refused}
 
 use crate::pipeline::commands::batch::authorise_at_key;
 use crate::pipeline::redaction::{is_successor, with_fields};
-
-/// Records read for one name in one area.
-const NAMESAKES_MAX: usize = 500;
 
 /// What to do with a row.
 #[expect(
@@ -56,16 +55,20 @@ impl RowContext for Caller<'_> {
         name: &PersonName,
         born: Option<BirthDate>,
         area: AreaCode,
-    ) -> Result<Vec<PersonId>, ViewFault> {
+        limit: usize,
+    ) -> Result<Namesakes, ViewFault> {
         let query = NameQuery {
             name,
             born,
             area: Some(area),
             today: self.today,
-            limit: NAMESAKES_MAX,
+            limit,
         };
-        let (found, _) = self.view.search(&query, |_| true)?;
-        Ok(found.iter().map(|(_, it)| it.person).collect())
+        let (persons, is_partial) = self.view.bearers(&query)?;
+        Ok(Namesakes {
+            persons,
+            is_partial,
+        })
     }
 
     fn may_read(&self, version: &PersonVersion) -> Result<bool, ViewFault> {

@@ -56,31 +56,36 @@ pub struct Likeness {
 }
 
 impl ReadView {
-    /// Returns the best matches among the records that `may_see` admits, and whether there may be
-    /// more. Needs feature level 2.
+    /// Returns the persons whom the index lists under a full or given name, best first, and whether
+    /// there may be more. No record is read, so a hash collision adds a stranger. Needs feature
+    /// level 2.
     ///
     /// # Errors
     /// [`ViewFault`].
-    pub fn search(
-        &self,
-        query: &NameQuery<'_>,
-        may_see: impl Fn(&PersonVersion) -> bool,
-    ) -> Result<(Vec<(NameMatch, PersonVersion)>, bool), ViewFault> {
-        let (found, more) = self.search_forms(&[NameForm::Whole], query, may_see)?;
-        let found = found.into_iter().map(|(like, it)| (like.how, it));
-        Ok((found.collect(), more))
+    pub fn bearers(&self, query: &NameQuery<'_>) -> Result<(Vec<PersonId>, bool), ViewFault> {
+        let (candidates, stopped) = self.candidates(NameForm::Whole, query)?;
+        let mut seen = BTreeSet::new();
+        let persons = candidates.into_iter().map(|(_, person)| person);
+        let mut persons = Vec::from_iter(persons.filter(|it| seen.insert(*it)));
+        let more = stopped || persons.len() > query.limit;
+        persons.truncate(query.limit);
+        Ok((persons, more))
     }
 
-    /// Reads the index of each form only if the better forms give too few results.
-    fn search_forms(
+    /// Returns the best matches among the records that `may_see` admits, and whether there may be
+    /// more. Needs feature level 2, and level 4 for other names and partial names. The index of
+    /// each form is read only if the better forms give too few results.
+    ///
+    /// # Errors
+    /// [`ViewFault`].
+    pub fn search_names(
         &self,
-        forms: &[NameForm],
         query: &NameQuery<'_>,
         may_see: impl Fn(&PersonVersion) -> bool,
     ) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
         let (mut found, mut seen, mut more) = (Vec::new(), BTreeSet::new(), false);
         let mut newest = Newest::of(self.reader(), true);
-        'forms: for &form in forms {
+        'forms: for form in NameForm::ALL {
             let (candidates, stopped) = self.candidates(form, query)?;
             more |= stopped;
             for (_, person) in candidates {
@@ -217,17 +222,5 @@ impl ReadView {
             })?;
         }
         Ok(how)
-    }
-
-    /// Like [`ReadView::search`], but also by other names and partial names (feature level 4).
-    ///
-    /// # Errors
-    /// [`ViewFault`].
-    pub fn search_names(
-        &self,
-        query: &NameQuery<'_>,
-        may_see: impl Fn(&PersonVersion) -> bool,
-    ) -> Result<(Vec<(Likeness, PersonVersion)>, bool), ViewFault> {
-        self.search_forms(&NameForm::ALL, query, may_see)
     }
 }

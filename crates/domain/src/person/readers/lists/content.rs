@@ -17,9 +17,6 @@ use crate::{
     ViewFault,
 };
 
-/// Records read for one term.
-const TERM_PERSONS_MAX: usize = 128;
-
 /// What tells namesakes apart.
 const DISTINGUISHING: [PersonField; 5] = [
     PersonField::PermanentResidence,
@@ -339,29 +336,13 @@ impl<C: RowContext> Classifier<'_, C> {
         }
     }
 
-    fn records(&self, row: &Row<'_>, mut persons: Vec<PersonId>) -> Result<Vec<Record>, ViewFault> {
-        persons.sort_unstable();
-        persons.dedup();
-        persons.into_iter().map(|it| self.record(row, it)).collect()
-    }
-
-    fn by_term(&self, term: &Term, persons: &mut Vec<PersonId>) -> Result<(), ViewFault> {
-        if self.has_indexes
-            && let Some(first) = self.view.first_by_term(term)?
-        {
-            persons.push(first);
-            persons.extend(self.view.others_by_term(term, TERM_PERSONS_MAX)?);
-        }
-        Ok(())
-    }
-
     /// The records that were registered from a form with this office and number.
     fn form_holders(&self, row: &Row<'_>, head: &CommandHead) -> Result<Vec<PersonId>, ViewFault> {
-        let (mut document, mut persons) = (head.document.clone(), Vec::new());
+        let mut document = head.document.clone();
         if row.terms.update.is_some() {
             document.kind = DocumentKind::CollectionForm;
         }
-        self.by_term(&Term::of_document(&head.office, &document), &mut persons)?;
+        let mut persons = self.by_term(row, &Term::of_document(&head.office, &document))?;
         if !self.has_indexes {
             let key = FormKey::of(
                 self.view.units()?,
@@ -384,18 +365,19 @@ impl<C: RowContext> Classifier<'_, C> {
     ) -> Result<Vec<PersonId>, ViewFault> {
         let mut persons = Vec::new();
         for term in Term::of_identity(data) {
-            self.by_term(&term, &mut persons)?;
+            persons.extend(self.by_term(row, &term)?);
         }
-        if !is_thorough {
-            return Ok(persons);
+        if is_thorough {
+            persons.extend(self.near_namesakes(row, data)?);
         }
+        self.narrow(row, data, persons)
+    }
+
+    fn near_namesakes(&self, row: &Row<'_>, data: &PersonData) -> Result<Vec<PersonId>, ViewFault> {
         let (home, list) = (home(data), &row.sent.head);
         let (name, born) = (&data.name, Some(data.birth_date));
-        let by_row = |ward, persons: &mut Vec<PersonId>| {
-            let terms = rows::of_row(&list.office, &list.document, data, ward);
-            terms.iter().try_for_each(|it| self.by_term(it, persons))
-        };
-        by_row(home.ward, &mut persons)?;
+        let of_row = |ward| rows::of_row(&list.office, &list.document, data, ward);
+        let (mut terms, mut persons) = (of_row(home.ward), Vec::new());
         let [lives, registered] =
             [&home, &data.birth_registration_place].map(|it| self.units.province_of(it));
         for province in lives
@@ -403,26 +385,28 @@ impl<C: RowContext> Classifier<'_, C> {
             .chain(registered.filter(|it| Some(*it) != lives))
         {
             let area = AreaCode::Province(province);
-            persons.extend(self.context.search(name, born, area)?);
+            persons.extend(self.by_name(row, name, born, area)?);
             // Without a ward, no term leads to a form whose birth date has been corrected.
             if home.ward.is_none() {
-                persons.extend(self.by_name(row, data, area)?);
+                persons.extend(self.by_name(row, name, None, area)?);
             }
         }
-        let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() else {
-            return Ok(persons);
-        };
-        let mut former = self.former_wards.borrow_mut();
-        let codes = former
-            .entry(ward)
-            .or_insert_with(|| Area::new(self.units, Some(ward)).source_wards().collect());
-        for code in codes.iter().filter(|it| Some(**it) != home.ward) {
-            self.by_term(&Term::of_resident(data, *code), &mut persons)?;
-            by_row(Some(*code), &mut persons)?;
+        if let Some(ward @ AreaCode::Ward(_)) = self.units.of(&home).next() {
+            let mut former = self.former_wards.borrow_mut();
+            let codes = former
+                .entry(ward)
+                .or_insert_with(|| Area::new(self.units, Some(ward)).source_wards().collect());
+            for code in codes.iter().filter(|it| Some(**it) != home.ward) {
+                terms.push(Term::of_resident(data, *code));
+                terms.extend(of_row(Some(*code)));
+            }
+            persons.extend(self.by_name(row, name, None, ward)?);
+            if let Ok(given) = PersonName::new("", "", name.given()) {
+                persons.extend(self.by_name(row, &given, born, ward)?);
+            }
         }
-        persons.extend(self.by_name(row, data, ward)?);
-        if let Ok(given) = PersonName::new("", "", name.given()) {
-            persons.extend(self.context.search(&given, born, ward)?);
+        for term in terms {
+            persons.extend(self.by_term(row, &term)?);
         }
         Ok(persons)
     }
@@ -431,6 +415,7 @@ impl<C: RowContext> Classifier<'_, C> {
     /// Twins differ in little else, and often have consecutive PINs.
     pub(super) fn has_twin(
         &self,
+        row: &Row<'_>,
         of: &PersonVersion,
         name: &PersonName,
     ) -> Result<bool, ViewFault> {
@@ -441,7 +426,7 @@ impl<C: RowContext> Classifier<'_, C> {
             .filter_map(|it| self.units.province_of(it));
         for province in provinces.filter(|_| self.has_indexes) {
             let area = AreaCode::Province(province);
-            for person in self.context.search(name, Some(data.birth_date), area)? {
+            for person in self.by_name(row, name, Some(data.birth_date), area)? {
                 let is_twin = |it: &PersonVersion| {
                     it.person != of.person
                         && it.data.birth_date == data.birth_date
@@ -514,7 +499,11 @@ impl<C: RowContext> Classifier<'_, C> {
                 data.nationalities.clone(),
             )
         };
+        let limits_reached = row.limits_reached.get();
         let mut records = self.records(row, self.namesakes(row, &head, true)?)?;
+        if row.limits_reached.get() > limits_reached {
+            return Ok(Ok(None));
+        }
         records.retain(|it| it.is_readable && !it.newest.is_closed() && !it.is_from_run(row));
         let is_in_doubt = !row.terms.is_distinct
             && (records.iter().flat_map(|it| &it.versions))

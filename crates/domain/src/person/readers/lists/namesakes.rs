@@ -1,26 +1,41 @@
-//! Narrows the bearers of a common name to those whom a row may describe. Rows with the same name
-//! share one search and one reading of the bearers' histories.
+//! Bounded searches for the records that a row is compared with.
+//!
+//! A search lists up to [`LISTED_MAX`] records from an index. A cheap test narrows them to those
+//! that the row may describe, and rows share the histories that it reads. Every limit is noted in
+//! the row, so that its verdict cannot rest on an incomplete search.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::content::is_like;
-use super::{Classifier, Row, RowContext};
+use super::{Classifier, Record, Row, RowContext};
+use crate::indexes::Term;
 use crate::{
-    AreaCode, DocumentNumber, IdempotencyKey, PersonData, PersonId, PersonName, ViewFault,
+    AreaCode, BirthDate, DocumentNumber, IdempotencyKey, PersonData, PersonId, PersonName,
+    ViewFault,
 };
 
-/// Up to this many bearers of a name are compared in full.
+/// The records that one search lists, and the bearers that a classifier keeps.
+const LISTED_MAX: usize = 10_000;
+/// The records that are compared with a row in full.
+const COMPARED_MAX: usize = 2_000;
+/// So few records are not narrowed first.
 const FEW: usize = 8;
-/// Bounds the memory of a classifier. Further common names are read again for each row.
-const NAMES_MAX: usize = 16;
 
-/// The bearers of common names, by name and area.
-pub(super) type CommonNames = BTreeMap<(PersonName, AreaCode), Vec<Bearer>>;
+/// The result of a search by name.
+#[derive(Debug, Default)]
+pub struct Namesakes {
+    /// The records, best first.
+    pub persons: Vec<PersonId>,
+    /// The search stopped at a limit.
+    pub is_partial: bool,
+}
+
+/// The bearers of common names that earlier rows have read.
+pub(super) type Bearers = BTreeMap<PersonId, Bearer>;
 
 /// What can tie a record to a row.
 pub(super) struct Bearer {
-    person: PersonId,
     /// The key and the form number of the first version.
     key: IdempotencyKey,
     number: DocumentNumber,
@@ -32,43 +47,86 @@ impl Bearer {
     /// False only if no version can make the record a match or a doubt for `data`.
     fn may_concern(&self, row: &Row<'_>, data: &PersonData) -> bool {
         let has_position = self.number == row.sent.head.document.number;
-        let is_close = |it: &Arc<PersonData>| {
-            it.birth_date == data.birth_date || is_like(it, data, has_position)
-        };
-        self.key == row.sent.key || self.data.iter().any(is_close)
+        self.key == row.sent.key || self.data.iter().any(|it| is_like(it, data, has_position))
+    }
+}
+
+impl Row<'_> {
+    fn reach_limit(&self) {
+        self.limits_reached.update(|it| it + 1);
+    }
+
+    fn limit(&self, persons: &mut Vec<PersonId>, max: usize) {
+        if persons.len() > max {
+            persons.truncate(max);
+            self.reach_limit();
+        }
     }
 }
 
 impl<C: RowContext> Classifier<'_, C> {
-    /// The records in an area that have the name of `data`, whatever their birth date. Some that
-    /// cannot be its person are left out.
+    pub(super) fn by_term(&self, row: &Row<'_>, term: &Term) -> Result<Vec<PersonId>, ViewFault> {
+        let mut persons = Vec::new();
+        if self.has_indexes
+            && let Some(first) = self.view.first_by_term(term)?
+        {
+            persons.push(first);
+            persons.extend(self.view.others_by_term(term, LISTED_MAX)?);
+            row.limit(&mut persons, LISTED_MAX);
+        }
+        Ok(persons)
+    }
+
     pub(super) fn by_name(
         &self,
         row: &Row<'_>,
-        data: &PersonData,
+        name: &PersonName,
+        born: Option<BirthDate>,
         area: AreaCode,
     ) -> Result<Vec<PersonId>, ViewFault> {
-        let narrow = |bearers: &[Bearer]| {
-            let concerned = bearers.iter().filter(|it| it.may_concern(row, data));
-            Vec::from_iter(concerned.map(|it| it.person))
-        };
-        let (mut common, query) = (self.common_names.borrow_mut(), (data.name.clone(), area));
-        if let Some(bearers) = common.get(&query) {
-            return Ok(narrow(bearers));
+        let found = self.context.search(name, born, area, LISTED_MAX)?;
+        if found.is_partial {
+            row.reach_limit();
         }
-        let persons = self.context.search(&data.name, None, area)?;
+        Ok(found.persons)
+    }
+
+    /// Leaves out records that cannot be the person of `data`.
+    pub(super) fn narrow(
+        &self,
+        row: &Row<'_>,
+        data: &PersonData,
+        mut persons: Vec<PersonId>,
+    ) -> Result<Vec<PersonId>, ViewFault> {
+        persons.sort_unstable();
+        persons.dedup();
         if persons.len() <= FEW {
             return Ok(persons);
         }
-        let mut bearers = Vec::with_capacity(persons.len());
+        let (mut bearers, mut concerned) = (self.bearers.borrow_mut(), Vec::new());
         for person in persons {
-            bearers.extend(self.bearer(person)?);
-        }
-        let concerned = narrow(&bearers);
-        if common.len() < NAMES_MAX {
-            common.insert(query, bearers);
+            if let Some(known) = bearers.get(&person) {
+                concerned.extend(known.may_concern(row, data).then_some(person));
+            } else if let Some(read) = self.bearer(person)? {
+                concerned.extend(read.may_concern(row, data).then_some(person));
+                if bearers.len() < LISTED_MAX {
+                    bearers.insert(person, read);
+                }
+            }
         }
         Ok(concerned)
+    }
+
+    /// Reads records for a full comparison.
+    pub(super) fn records(
+        &self,
+        row: &Row<'_>,
+        mut persons: Vec<PersonId>,
+    ) -> Result<Vec<Record>, ViewFault> {
+        persons.sort_unstable();
+        persons.dedup();
+        row.limit(&mut persons, COMPARED_MAX);
+        persons.into_iter().map(|it| self.record(row, it)).collect()
     }
 
     fn bearer(&self, person: PersonId) -> Result<Option<Bearer>, ViewFault> {
@@ -76,7 +134,6 @@ impl<C: RowContext> Classifier<'_, C> {
         let mut data = Vec::from_iter(versions.iter().map(|it| Arc::clone(&it.data)));
         data.dedup();
         Ok(versions.first().map(|first| Bearer {
-            person,
             key: first.key,
             number: first.provenance.document.number.clone(),
             data,
