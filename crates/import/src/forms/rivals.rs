@@ -11,14 +11,20 @@ use banyan_wire::v1::{self, command::Kind};
 use super::Row;
 
 /// Bounds the memory for a long list.
-const KEYS_MAX: usize = 200_000;
+const KEYS_MAX: usize = 270_000;
+/// A key holds at most two rows that are alike, so a full one gives any row [`RIVALS_MAX`] rivals.
+/// That tells the registry that there may be more.
+const ROWS_MAX: usize = 2 * (RIVALS_MAX + 1);
+/// When the keys are full, those of so many recent lines are kept.
+const RECENT_LINES: u64 = 25_000;
 
 /// The rows that have been read, by what rivals share.
 #[derive(Debug, Default)]
 pub struct Rivals(HashMap<(String, u32), Vec<(u64, v1::RivalRow)>>);
 
-/// The full name with the year, the full name with the day, and the family name with the date.
-fn keys(form: &v1::RegisterPerson) -> Option<[(String, u32); 3]> {
+/// The full name with the date, with the year and with the day, and the family name with the date.
+/// The first gives the closest rivals, which the limit must not leave out.
+fn keys(form: &v1::RegisterPerson) -> Option<[(String, u32); 4]> {
     let data = form.data.as_ref()?;
     let (name, born) = (data.name.as_ref()?, data.birth_date?);
     let (full, day) = (fold(&full_name(name)), born.month * 100 + born.day);
@@ -30,6 +36,7 @@ fn keys(form: &v1::RegisterPerson) -> Option<[(String, u32); 3]> {
         fold(&name.family)
     };
     Some([
+        (full.clone(), date),
         (full.clone(), born.year),
         (kin, date),
         (full, if day == 0 { date } else { day }),
@@ -51,7 +58,7 @@ impl Rivals {
             return;
         };
         if self.0.len() >= KEYS_MAX {
-            let oldest = row.line.saturating_sub(KEYS_MAX as u64 / 8);
+            let oldest = row.line.saturating_sub(RECENT_LINES);
             self.0
                 .retain(|_, rows| rows.iter().any(|it| it.0 >= oldest));
         }
@@ -61,9 +68,14 @@ impl Rivals {
         };
         for key in keys {
             let rows = self.0.entry(key).or_default();
-            if rows.len() <= RIVALS_MAX {
-                rows.push((row.line, rival.clone()));
+            if let Some(second) = rows.iter_mut().filter(|it| it.1 == rival).nth(1) {
+                second.0 = row.line;
+                continue;
             }
+            if rows.len() == ROWS_MAX {
+                rows.remove(0);
+            }
+            rows.push((row.line, rival.clone()));
         }
     }
 
@@ -84,5 +96,59 @@ impl Rivals {
                 terms.rivals.push(rival.clone());
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(line: u64, day: u32) -> Row {
+        let data = v1::PersonData {
+            name: Some(v1::PersonName {
+                family: "Lê".into(),
+                given: "Hoa".into(),
+                ..Default::default()
+            }),
+            birth_date: Some(v1::Date {
+                year: 1960,
+                month: 1 + day / 28,
+                day: 1 + day % 28,
+            }),
+            ..Default::default()
+        };
+        let form = v1::RegisterPerson {
+            data: Some(data),
+            row: Some(Box::default()),
+            ..Default::default()
+        };
+        Row {
+            line,
+            ordinal: line,
+            end_offset: 0,
+            key_bits: [0; 10],
+            form_number: String::new(),
+            content: Ok(v1::Command {
+                kind: Some(Kind::RegisterPerson(Box::new(form))),
+                ..Default::default()
+            }),
+        }
+    }
+
+    #[test]
+    fn a_crowd_of_namesakes_fills_the_rivals_but_does_not_hide_the_closest() {
+        let mut rivals = Rivals::default();
+        for line in 0..200 {
+            rivals.learn(&row(line, line as u32));
+        }
+        let mut repeat = row(200, 100);
+        rivals.learn(&repeat);
+        rivals.tell(&mut repeat);
+        let told = banyan_wire::row_of(repeat.content.as_ref().unwrap()).unwrap();
+        assert_eq!(told.rivals.len(), RIVALS_MAX);
+        assert_eq!(
+            told.rivals[0].birth_date.map(|it| (it.month, it.day)),
+            Some((4, 17))
+        );
     }
 }

@@ -33,8 +33,8 @@ use overlay::Overlay;
 /// Starts the number that the reader gives to a household which has none.
 pub const GENERATED_HOUSEHOLD: &str = "L-";
 
-/// The rivals of one row that are compared.
-pub const RIVALS_MAX: usize = 8;
+/// The rivals of one row that are compared. A row with so many may have more.
+pub const RIVALS_MAX: usize = 32;
 
 coded! {
     /// What ties a row to a record, or to another row.
@@ -68,6 +68,7 @@ pub struct RowTerms {
     /// What the row shares with an earlier row of the list.
     pub repeats: Option<RowKey>,
     /// The names and birth dates of other rows that a record of this row's person could describe.
+    /// Those with the row's own name and birth date come first.
     pub rivals: Vec<(PersonName, BirthDate)>,
     /// An officer has confirmed that a row which only resembles a record is another person.
     pub is_distinct: bool,

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use super::age::{is_from_list, is_outdated};
 use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
 use super::overlay::{Overlay, is_stated, real_number};
-use super::{Classifier, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
+use super::{
+    Classifier, RIVALS_MAX, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict,
+};
 use crate::civil::entered::{as_entered, household_number};
 use crate::indexes::{Term, rows};
 use crate::person::timeline::Item;
@@ -53,6 +55,11 @@ enum Fit {
 fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
     let (stored, mut rivals) = (&version.data, row.terms.rivals.iter());
     rivals.any(|(name, born)| *born == stored.birth_date && is_same_name(name, &stored.name))
+}
+
+/// Whether a row that [`RIVALS_MAX`] has left out could have a version's name and birth date.
+fn may_have_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
+    row.terms.rivals.len() >= RIVALS_MAX && !is_identical(&version.data, &row.form.data)
 }
 
 fn head(data: &PersonData) -> Option<&RelatedPerson> {
@@ -127,6 +134,13 @@ impl<C: RowContext> Classifier<'_, C> {
                     .last()
                     .is_some_and(|it| is_identical(&it.data, data) || !has_rival(row, it))
             {
+                if holder
+                    .versions
+                    .last()
+                    .is_some_and(|it| may_have_rival(row, it))
+                {
+                    return Ok(RowVerdict::too_many_candidates());
+                }
                 return self.compare(row, holder, RowKey::FormNumber);
             }
             hints.push(holder.newest.person);
@@ -193,7 +207,10 @@ impl<C: RowContext> Classifier<'_, C> {
             };
         };
         // Of two rows that fit one record, only one that adds nothing is its own.
-        let rivalled = record.versions.last().filter(|it| has_rival(row, it));
+        let rivalled = record
+            .versions
+            .last()
+            .filter(|it| has_rival(row, it) || may_have_rival(row, it));
         let is_beaten = rivalled.is_some_and(|it| {
             agreement > Agreement::Silent
                 || it.data.birth_date != data.birth_date
