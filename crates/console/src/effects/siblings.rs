@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use banyan_domain::values::limits::FIND_LIMIT_MAX;
 use banyan_domain::{CommandName, fold};
 use banyan_service::access::AsRelatives;
 use banyan_wire::v1::{self, ErrorDetail, Tie, command::Kind};
@@ -22,6 +23,8 @@ pub(super) struct Siblings {
     pub(super) namesakes: Vec<v1::PersonVersion>,
     /// The tracking numbers of births under that name that are still in the outbox.
     queued: Vec<String>,
+    /// Too many persons have the child's name to check them all.
+    is_partial: bool,
 }
 
 fn born(person: &v1::PersonVersion) -> v1::Date {
@@ -36,10 +39,12 @@ impl Siblings {
         };
         let name = fold(&ui::name(birth.name.as_ref()));
         let year = birth.birth_date.unwrap_or_default().year;
-        let mut children = match &birth.mother {
-            Some(mother) => Box::pin(children(page, birth, mother)).await?,
-            None => Vec::new(),
-        };
+        let (mut children, mut is_partial) = (Vec::new(), false);
+        if let Some(mother) = &birth.mother {
+            let named = Box::pin(same_name(page, birth)).await;
+            is_partial = named.more;
+            children = Box::pin(children_of(page, mother, named.persons)).await?;
+        }
         children.retain(|it| !person::is_closed(it) && born(it).year + YEARS_MAX >= year);
         children.sort_by_key(|it| {
             let date = born(it);
@@ -53,6 +58,7 @@ impl Siblings {
             children,
             namesakes,
             queued: queued(page, &name).await,
+            is_partial,
         })
     }
 
@@ -68,6 +74,7 @@ impl Siblings {
                 h2 { (page.t("effects.siblings")) }
                 (ui::table(page.t("effects.siblings"), &heads, rows))
             }
+            @if self.is_partial { p.notice.warn { (page.t("effects.too_many_namesakes")) } }
             @for tracking in &self.queued {
                 p.notice.warn { (page.t("effects.queued_namesake")) " " a href=(outbox::path(tracking)) { (tracking) } }
             }
@@ -76,11 +83,11 @@ impl Siblings {
 }
 
 /// The linked children, and those who only name the mother, as imported forms often do. These are
-/// looked for in her household and under the child's name.
-async fn children(
+/// looked for in her household and among the child's `namesakes`.
+async fn children_of(
     page: &Page,
-    birth: &v1::RegisterBirth,
     mother: &v1::RelatedPerson,
+    namesakes: Vec<v1::PersonVersion>,
 ) -> Result<Vec<v1::PersonVersion>, ErrorDetail> {
     let (mut linked, mut members) = (BTreeSet::new(), BTreeSet::new());
     let record = match mother.pin.as_str() {
@@ -96,7 +103,7 @@ async fn children(
         members.retain(|it| !it.is_empty() && *it != record.pin && !linked.contains(it));
     }
     let mut found = Vec::from_iter(person::read_all(page, members).await?.into_values());
-    found.extend(same_name(page, birth).await);
+    found.extend(namesakes);
     let folded = |it: &v1::RelatedPerson| fold(&ui::name(it.name.as_ref()));
     found.retain(|child| {
         let named = child.data.as_ref().and_then(|it| it.mother.as_ref());
@@ -110,11 +117,11 @@ async fn children(
 }
 
 /// Persons with the child's name who were born that year, or just across New Year.
-async fn same_name(page: &Page, birth: &v1::RegisterBirth) -> Vec<v1::PersonVersion> {
+async fn same_name(page: &Page, birth: &v1::RegisterBirth) -> v1::FindPersonsResponse {
     let date = birth.birth_date.unwrap_or_default();
     let first = date.year.saturating_sub(u32::from(date.month == 1));
     let last = (date.year + u32::from(date.month == 12)).min(page.today().year);
-    let mut found = Vec::new();
+    let mut found = v1::FindPersonsResponse::default();
     for year in first..=last {
         let request = v1::FindPersonsRequest {
             name: birth.name.clone(),
@@ -123,12 +130,14 @@ async fn same_name(page: &Page, birth: &v1::RegisterBirth) -> Vec<v1::PersonVers
                 ..Default::default()
             }),
             purpose: page.purpose(),
+            limit: FIND_LIMIT_MAX as u32,
             approximate: true,
             ..Default::default()
         };
         // A search that is refused must not stop the registration.
-        let response = page.call(AsRelatives(request)).await;
-        found.extend(response.unwrap_or_default().persons);
+        let response = page.call(AsRelatives(request)).await.unwrap_or_default();
+        found.persons.extend(response.persons);
+        found.more |= response.more;
     }
     found
 }

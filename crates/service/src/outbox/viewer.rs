@@ -6,6 +6,7 @@ use std::sync::Arc;
 use banyan_domain::indexes::Term;
 use banyan_domain::law::policy::{Action, Denial, Fields};
 use banyan_domain::outbox::{Receipt, Tracking, receipt, sees};
+use banyan_domain::values::limits::TERM_RECORDS_MAX;
 use banyan_domain::{
     Actor, CalendarDate, PersonId, PersonVersion, Position, Role, Timestamp, View as _, ViewFault,
 };
@@ -21,8 +22,6 @@ use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::errors;
 use crate::pipeline::redaction::{denied, is_found, judge, show};
 use crate::{CallContext, KnownUnits, Service};
-
-const SAME_PAPER_MAX: usize = 10;
 
 /// Whether an accepted item lacks its receipt for a reason other than lag, such as a restore. It is
 /// shown as waiting until the job has compared it with the leader's state.
@@ -188,7 +187,7 @@ impl<'a> Viewer<'a> {
         let head = &item.envelope.head;
         let term = Term::of_document(&head.office, &head.document);
         let mut found = Vec::from_iter(self.read(|view| view.first_by_term(&term))?);
-        found.extend(self.read(|view| view.others_by_term(&term, SAME_PAPER_MAX))?);
+        found.extend(self.read(|view| view.others_by_term(&term, TERM_RECORDS_MAX))?);
         for person in found {
             let record = self.read(|view| kept_record(view, person))?;
             let (units, actor) = (self.units.list(), self.context.actor());

@@ -235,7 +235,7 @@ impl<'a> Source<'a> {
             };
             let term = Term::of_document(office, &document);
             records.extend(reading.read(|view| view.first_by_term(&term))?);
-            records.extend(reading.read(|view| view.others_by_term(&term, CHUNK))?);
+            records.extend(reading.read(|view| view.others_by_term(&term, usize::MAX))?);
         }
         records.sort_unstable();
         let mut chunk = Vec::new();
@@ -246,6 +246,9 @@ impl<'a> Source<'a> {
                     Cursor::at(record.get()),
                     Some(entry(person, Default::default())),
                 ));
+            }
+            if chunk.len() == CHUNK {
+                break;
             }
         }
         Ok(chunk)
