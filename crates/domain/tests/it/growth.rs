@@ -80,6 +80,43 @@ fn five_times_the_family_takes_about_five_times_the_reads() {
     }
 }
 
+/// Person 1 heads a household. Person 2 has led `size` members away from it, and as many others
+/// have then left one by one.
+fn scattered(size: u64) -> Registry {
+    let mut registry = Registry::default();
+    let mut enter = |line: &str| registry.step(line, "accepted");
+    let members = |first: u64, last: u64| {
+        Vec::from_iter((first..=last).map(|it| format!("#{it} CO_TENANT"))).join(", ")
+    };
+    let last = 2 * size + 1;
+    for born in (1940..).take(last as usize) {
+        enter(&format!(
+            "RegisterPerson; born: {born}; lives-at: 40/412/16663"
+        ));
+    }
+    enter(&format!(
+        "RegisterHousehold; pin: #1; members: {}; place: 40/412/16663; on: 2020-01-01",
+        members(2, last)
+    ));
+    enter(&format!(
+        "RegisterHousehold; pin: #2; members: {}; place: 40/412/16666; on: 2021-01-01",
+        members(3, size + 1)
+    ));
+    for person in size + 2..=last {
+        enter(&format!(
+            "RegisterHousehold; pin: #{person}; place: 40/412/16669; on: 2022-01-01"
+        ));
+    }
+    registry
+}
+
+#[test]
+fn reversing_a_move_reads_the_households_past_once() {
+    let line = "RevertEvent; pin: #2; event: RegisterHousehold";
+    let [small, large] = [4, 20].map(|size| versions_read(&mut scattered(size), line));
+    assert!(large <= 6 * small, "{small} and {large}");
+}
+
 #[test]
 fn a_new_ward_costs_the_same_whatever_the_guardians_history() {
     let line = "AppointGuardian; pin: #2; with: #1; on: 2022-01-01";

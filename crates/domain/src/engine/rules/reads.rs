@@ -7,12 +7,14 @@ use std::rc::Rc;
 
 use super::work::Work;
 use crate::person::state::history;
-use crate::{PersonId, PersonVersion, ViewFault};
+use crate::{HouseholdId, HouseholdVersion, PersonId, PersonVersion, VersionNumber, ViewFault};
 
 /// The reads of one command.
 #[derive(Default)]
 pub(crate) struct Reads {
     histories: RefCell<BTreeMap<PersonId, History>>,
+    households: RefCell<BTreeMap<(HouseholdId, VersionNumber), Rc<HouseholdVersion>>>,
+    sources: RefCell<BTreeMap<(PersonId, VersionNumber), Rc<PersonVersion>>>,
     /// The fields of the [searches](super::candidates) that a limit has ended.
     pub(super) cut_short: RefCell<BTreeSet<&'static str>>,
 }
@@ -47,6 +49,36 @@ impl Work<'_> {
         }
         let read = History(history(self.view, person)?.into());
         histories.insert(person, read.clone());
+        Ok(read)
+    }
+
+    /// A version of a household. It is read once, however many members lead to it.
+    pub(crate) fn household_at(
+        &self,
+        id: HouseholdId,
+        number: VersionNumber,
+    ) -> Result<Option<Rc<HouseholdVersion>>, ViewFault> {
+        let mut households = self.reads.households.borrow_mut();
+        if let Some(known) = households.get(&(id, number)) {
+            return Ok(Some(Rc::clone(known)));
+        }
+        let read = self.view.household_at(id, number)?.map(Rc::new);
+        households.extend(read.clone().map(|it| ((id, number), it)));
+        Ok(read)
+    }
+
+    /// The version of a person that tells which command made this version of a household.
+    pub(crate) fn source_of(
+        &self,
+        household: &HouseholdVersion,
+    ) -> Result<Rc<PersonVersion>, ViewFault> {
+        let mut sources = self.reads.sources.borrow_mut();
+        if let Some(known) = sources.get(&household.made_by) {
+            return Ok(Rc::clone(known));
+        }
+        let (person, number) = household.made_by;
+        let read = Rc::new(self.version_at(person, number)?);
+        sources.insert(household.made_by, Rc::clone(&read));
         Ok(read)
     }
 }

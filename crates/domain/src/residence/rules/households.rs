@@ -129,7 +129,7 @@ impl Households {
         let now = self.of(work, id)?;
         let mut to_head = RelationToHead::member();
         for number in (1..now.version.get()).rev() {
-            let Some(then) = work.view.household_at(id, VersionNumber(number))? else {
+            let Some(then) = work.household_at(id, VersionNumber(number))? else {
                 break;
             };
             if let Some(seat) = then

@@ -1,6 +1,7 @@
 //! Reads an event back from the versions that its command made.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use super::{Amends, Stop, naming};
@@ -78,11 +79,11 @@ pub(super) fn last_move(versions: &[PersonVersion]) -> Option<&PersonVersion> {
 /// A household's versions since an event.
 pub(super) struct HouseholdPast {
     /// The last version before the event, unless the event founded the household.
-    pub(super) before: Option<HouseholdVersion>,
+    pub(super) before: Option<Rc<HouseholdVersion>>,
     /// The first version from the event on.
-    pub(super) made: Option<HouseholdVersion>,
+    pub(super) made: Option<Rc<HouseholdVersion>>,
     /// The versions from later events that still count, newest first, each with its event.
-    pub(super) later: Vec<(HouseholdVersion, PersonVersion)>,
+    pub(super) later: Vec<(Rc<HouseholdVersion>, Rc<PersonVersion>)>,
     /// The heads' later appointments. One that repeats the list makes no version of the household.
     appointments: Vec<PersonVersion>,
 }
@@ -101,11 +102,11 @@ impl HouseholdPast {
         };
         let mut heads = BTreeSet::new();
         for number in (1..=work.household(id)?.version.get()).rev() {
-            let Some(version) = work.view.household_at(id, VersionNumber(number))? else {
+            let Some(version) = work.household_at(id, VersionNumber(number))? else {
                 break;
             };
             heads.extend(version.head());
-            let source = work.version_at(version.made_by.0, version.made_by.1)?;
+            let source = work.source_of(&version)?;
             if past.made.is_some()
                 || source.provenance.position.index < event.provenance.position.index
             {
@@ -135,7 +136,7 @@ impl HouseholdPast {
     pub(super) fn appointment(&self) -> Option<&PersonVersion> {
         self.later
             .iter()
-            .map(|it| &it.1)
+            .map(|it| &*it.1)
             .find(|it| it.provenance.command == CommandName::ChangeHead)
             .into_iter()
             .chain(&self.appointments)

@@ -419,7 +419,7 @@ fn command_of(
                     ([head, others @ ..], None) if head.to_head == crate::RelationToHead::HEAD => {
                         Some(Command::RegisterHousehold(Box::new(RegisterHousehold {
                             pin: head.pin,
-                            place: Some(household.place),
+                            place: Some(household.place.clone()),
                             members: others.to_vec(),
                             date,
                             consented: true,

@@ -209,8 +209,8 @@ fn check_household(work: &Work<'_>, id: HouseholdId, past: &HouseholdPast) -> Re
                 .iter()
                 .any(|it| (it.person, it.from_form) == (member.person, member.from_form))
         };
-        if !past.made.iter().any(lists) {
-            blocked_by(past.later.iter().rfind(|it| lists(&it.0)).map(|it| &it.1))?;
+        if !past.made.as_deref().is_some_and(lists) {
+            blocked_by(past.later.iter().rfind(|it| lists(&it.0)).map(|it| &*it.1))?;
         }
     }
     Ok(())
@@ -231,14 +231,14 @@ pub(super) fn revert_head(work: &Work<'_>, mut event: Event) -> Result<Change, S
                 past.later
                     .iter()
                     .rfind(|it| lacks(now) && lacks(&it.0))
-                    .map(|it| &it.1),
+                    .map(|it| &*it.1),
             )?;
         }
         let readdressed = past.later.iter().rfind(|it| it.0.place != after.place);
         blocked_by(
             readdressed
                 .filter(|_| now.place != after.place)
-                .map(|it| &it.1),
+                .map(|it| &*it.1),
         )?;
         for member in &mut now.members {
             let earlier = before.members.iter().find(|it| it.person == member.person);
@@ -292,7 +292,11 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
                 .filter(|it| past.before.is_none() && it.1.provenance.command.is_of_residence())
             {
                 let date = Standing::of(later, &work.history(later.person)?).date();
-                blocked_by((party.date()..Some(day)).contains(&date).then_some(later))?;
+                blocked_by(
+                    (party.date()..Some(day))
+                        .contains(&date)
+                        .then_some(&**later),
+                )?;
             }
         }
         // A new household at the same address keeps the date of the residence.
