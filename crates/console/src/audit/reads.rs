@@ -1,6 +1,7 @@
 //! The access log: reads and refusals.
 
 use banyan_domain::sharing::directory::EntryKind;
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
@@ -31,10 +32,13 @@ pub(super) async fn list(
     listed
         .unreported
         .retain(|it| until_ms == 0 || it.reported_until_ms < until_ms);
+    let size = Size::Records(listed.records.len());
+    let describe = || Vec::from_iter(listed.records.into_iter().map(|it| row(page, it)));
+    let rows = page.compute(size, describe).await;
     Ok(Listing {
         gap: gap(page, &listed.unreported),
         blank: row(page, v1::AccessEntry::default()),
-        rows: listed.records.into_iter().map(|it| row(page, it)).collect(),
+        rows,
         cursor: listed.cursor,
     })
 }

@@ -1,5 +1,6 @@
 //! The audit trail: accepted, replayed and rejected commands.
 
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
 
 use super::log::{Listing, Row};
@@ -25,10 +26,13 @@ pub(super) async fn list(
         purpose: page.purpose(),
     };
     let listed = page.call(request).await?;
+    let size = Size::Records(listed.records.len());
+    let describe = || Vec::from_iter(listed.records.into_iter().map(|it| row(page, it)));
+    let rows = page.compute(size, describe).await;
     Ok(Listing {
         gap: String::new(),
         blank: row(page, v1::AuditEntry::default()),
-        rows: listed.records.into_iter().map(|it| row(page, it)).collect(),
+        rows,
         cursor: listed.cursor,
     })
 }

@@ -1,6 +1,6 @@
 //! Compares the residents of a unit with each other, and lists probable duplicates.
 
-use banyan_reports::duplicates::{self, Level, Pair, Records, Status, add_page};
+use banyan_reports::duplicates::{self, Level, Pair, Records, Status, learn_wards};
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
@@ -82,7 +82,9 @@ async fn load(page: &Page, input: &Input) -> Result<Records, ErrorDetail> {
         };
         let mut scan = Scan::new(page, &request);
         while let Some(found) = scan.next().await? {
-            add_page(page, &mut records, &years, &found.persons).await?;
+            learn_wards(page, &mut records, &found.persons).await?;
+            let add = || records.add_born_in(&years, &found.persons);
+            page.compute(Size::Records(found.persons.len()), add).await;
             download::check_size(page, records.table().records() as usize)?;
         }
     }

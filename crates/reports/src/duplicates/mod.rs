@@ -5,4 +5,4 @@ pub(crate) mod records;
 
 pub use banyan_matching::{Duplicates, Level, Pair};
 pub use former_names::{Histories, search};
-pub use records::{Identity, Records, Status, add_page};
+pub use records::{Identity, Records, Status, add_page, learn_wards};

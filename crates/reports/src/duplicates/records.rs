@@ -201,11 +201,21 @@ pub async fn add_page<S: Source>(
     years: &RangeInclusive<u32>,
     persons: &[v1::PersonVersion],
 ) -> Result<(), S::Error> {
+    learn_wards(source, records, persons).await?;
+    records.add_born_in(years, persons);
+    Ok(())
+}
+
+/// The first half of [`add_page`]: looks up the successors of the persons' wards.
+pub async fn learn_wards<S: Source>(
+    source: &S,
+    records: &mut Records,
+    persons: &[v1::PersonVersion],
+) -> Result<(), S::Error> {
     let mut wanted = Vec::from_iter(persons.iter().flat_map(|it| &it.data).flat_map(places));
     wanted.retain(|it| !it.0.ward.is_empty());
     wanted.extend(Vec::from_iter(wanted.iter().map(before_reforms)));
     Box::pin(records.units.learn_places(source, &wanted)).await?;
-    records.add_born_in(years, persons);
     Ok(())
 }
 
