@@ -30,6 +30,9 @@ use crate::{
     types::TypeConfig,
 };
 
+/// Counts a relayed response of so many bytes until it is sent, or refuses it.
+pub type CountResponse = Box<dyn FnOnce(usize) -> Result<Unsent, v1::ErrorDetail> + Send>;
+
 /// Serves, at the leader, what other nodes forward (`docs/internals/requests.md#forwarding`).
 pub trait ForwardHandler: Send + Sync + 'static {
     /// Serves one call. `from` is the node that forwards it, as its certificate says; `certificate`, in DER, is what it says that its
@@ -41,6 +44,16 @@ pub trait ForwardHandler: Send + Sync + 'static {
         certificate: bytes::Bytes,
         call: v1::Call,
     ) -> BoxFuture<'static, (v1::CallAnswer, Unsent)>;
+
+    /// Admits a call that this voter is about to pass from `origin` to the leader.
+    ///
+    /// # Errors
+    /// Too many responses are waiting to be sent to `origin`.
+    fn admit_relayed(
+        &self,
+        origin: NodeId,
+        call: &v1::Call,
+    ) -> Result<CountResponse, v1::ErrorDetail>;
 
     /// Receives access records from a member. The default refuses them.
     fn ship(

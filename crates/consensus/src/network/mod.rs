@@ -61,7 +61,7 @@ mod vouching;
 pub use accepted::Accepted;
 pub use admission::{Admission, Peer, Refusals};
 pub use client::PeerNetwork;
-pub use forwards::{ForwardError, ForwardHandler};
+pub use forwards::{CountResponse, ForwardError, ForwardHandler};
 pub use incoming::connections_max;
 pub use link_probes::LinkFault;
 pub use links::Links;

@@ -6,6 +6,7 @@
 use std::{sync::Arc, time::Duration};
 
 use banyan_domain::NodeId;
+use banyan_wire::compiled::Compiled as _;
 use banyan_wire::identity::PermittedRole;
 use banyan_wire::internal_v1::{
     CardTask, CardTaskResult, ForwardedAnswer, RelayReply, RelayRequest, relay_reply,
@@ -14,6 +15,7 @@ use banyan_wire::internal_v1::{
     relays_server::{Relays, RelaysServer},
 };
 use banyan_wire::transfers;
+use banyan_wire::v1::{CallAnswer, ErrorDetail, call_answer::Answer};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use openraft::storage::RaftStateMachine;
@@ -60,7 +62,7 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relays for Relay<R, S
         }
         match is_last_hop {
             true => self.serve(request).await,
-            false => self.pass_on(request).await.map(Response::new),
+            false => self.pass_on_counted(request).await,
         }
     }
 }
@@ -107,6 +109,33 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
             .map_err(Status::unavailable)
     }
 
+    /// The leader counts a response only until this voter has read it. The origin's line may be
+    /// much slower, so it counts here too.
+    async fn pass_on_counted(&self, request: RelayRequest) -> Result<Response<RelayReply>, Status> {
+        let admitted = match &request.kind {
+            Some(Kind::Call(it)) => (it.call.as_ref())
+                .map(|call| self.handler.admit_relayed(NodeId(request.origin), call)),
+            _ => None,
+        };
+        let count = match admitted {
+            Some(Ok(count)) => count,
+            Some(Err(detail)) => return Ok(refusal(detail)),
+            None => return Box::pin(self.pass_on(request)).await.map(Response::new),
+        };
+        let reply = Box::pin(self.pass_on(request)).await?;
+        let bytes = match &reply.kind {
+            Some(relay_reply::Kind::Call(it)) => {
+                it.answer.as_ref().map_or(0, |it| it.encoded_size())
+            }
+            _ => 0,
+        };
+        Ok(count(bytes).map_or_else(refusal, |unsent| {
+            let mut response = Response::new(reply);
+            response.extensions_mut().insert(unsent);
+            response
+        }))
+    }
+
     async fn pass_on(&self, request: RelayRequest) -> Result<RelayReply, Status> {
         // The origin takes this code to mean that no leader has seen the request.
         let not_sent = Status::permission_denied;
@@ -127,6 +156,15 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
             true = superseded => Err(Status::unavailable("the leader has changed")),
         }
     }
+}
+
+fn refusal(detail: ErrorDetail) -> Response<RelayReply> {
+    let answer = Some(CallAnswer {
+        id: 0,
+        answer: Some(Answer::Error(detail)),
+    });
+    let kind = Some(relay_reply::Kind::Call(ForwardedAnswer { answer }));
+    Response::new(RelayReply { kind })
 }
 
 /// The caller's time limit, bounded because the caller may be a province.

@@ -8,12 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::ClockVerdict;
-use banyan_consensus::network::ForwardHandler;
-use banyan_domain::NodeId;
+use banyan_consensus::network::{CountResponse, ForwardHandler};
+use banyan_domain::{NodeId, Principal};
 use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
+use banyan_service::pipeline::bodies::BodyBudget;
 use banyan_service::pipeline::errors;
-use banyan_service::pipeline::operation::Operation as _;
+use banyan_service::pipeline::operation::{Effect, Operation as _};
 use banyan_service::pipeline::trust::speaks_for;
 use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::compiled::Compiled as _;
@@ -80,6 +81,12 @@ impl ForwardHandler for Forwarded {
             .boxed()
     }
 
+    fn admit_relayed(&self, origin: NodeId, call: &Call) -> Result<CountResponse, ErrorDetail> {
+        // The leader may know a method that this release does not.
+        let effect = (call.method.as_ref()).map_or(Effect::Writes, |it| it.row().effect);
+        count_for_node(self.gate.bodies.clone(), origin, effect)
+    }
+
     fn vouch(
         &self,
         from: NodeId,
@@ -120,6 +127,22 @@ impl ForwardHandler for Forwarded {
             .map(|reply| reply.unwrap_or_else(|error| Err(error.to_string())))
             .boxed()
     }
+}
+
+/// A relaying voter does not authenticate callers, so those of one node count as one.
+fn count_for_node(
+    bodies: BodyBudget,
+    origin: NodeId,
+    effect: Effect,
+) -> Result<CountResponse, ErrorDetail> {
+    let caller = Principal::new(&format!("node {origin}")).expect("it is short and ASCII");
+    if effect == Effect::Writes {
+        bodies.check_overdraft(&caller)?;
+    }
+    Ok(Box::new(move |bytes| {
+        let memory = bodies.respond(&caller, bytes, effect)?;
+        Ok(Unsent::default().with(memory))
+    }))
 }
 
 fn answered(answer: Answer) -> CallAnswer {

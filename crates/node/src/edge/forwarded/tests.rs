@@ -90,3 +90,19 @@ fn a_leader_with_a_wrong_clock_does_not_blame_the_callers_certificate() {
         assert_eq!(said.known_code(), Some(Code::IdentityMissing));
     }
 }
+
+#[test]
+fn a_node_that_reads_slowly_holds_only_its_share_of_a_relay() {
+    let bodies = BodyBudget::new(16 << 20);
+    let relay = |origin, effect| {
+        let count = count_for_node(bodies.clone(), NodeId(origin), effect);
+        count.and_then(|count| count(1 << 20)).ok()
+    };
+    let mut unsent = Vec::from_iter((0..100).map_while(|_| relay(6, Effect::Reads)));
+    assert_eq!(unsent.len(), 8);
+    unsent.extend((0..100).map_while(|_| relay(6, Effect::Writes)));
+    assert!((9..16).contains(&unsent.len()));
+    assert!(relay(7, Effect::Reads).is_some());
+    drop(unsent);
+    assert!(relay(6, Effect::Reads).is_some());
+}
