@@ -15,9 +15,13 @@ use axum::routing::{any, get};
 use banyan_console::session::Console;
 use banyan_http::Api;
 use banyan_service::cluster::metrics::Metrics;
+use banyan_service::pipeline::bodies::BodyBudget;
 use banyan_service::pipeline::clock::SharedClock;
+use banyan_service::pipeline::operation::Effect;
 use banyan_wire::errors::Code;
+use banyan_wire::unsent::carrying;
 use banyan_wire::v1::ErrorDetail;
+use bytes::Bytes;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -66,6 +70,7 @@ pub(crate) struct Adapters {
     pub(crate) osia: banyan_osia::Osia,
     pub(crate) console: Console,
     pub(crate) tokens: Arc<Tokens>,
+    pub(crate) bodies: BodyBudget,
 }
 
 /// One of the two listeners, as its requests see it.
@@ -309,16 +314,27 @@ impl Edge {
 
     fn scrape(&self) -> Page {
         (self.parts.refresh)();
-        match self.parts.metrics.encode() {
+        let unwritable = |_| ErrorDetail::new(Code::NodeFault, "metrics cannot be written");
+        let text = self.parts.metrics.encode().map_err(unwritable);
+        match text.and_then(|text| self.counted(text)) {
             Ok(text) => {
                 let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
                 (([(header::CONTENT_TYPE, kind)], text).into_response(), "OK")
             }
-            Err(_) => refused(&ErrorDetail::new(
-                Code::NodeFault,
-                "metrics cannot be written",
-            )),
+            Err(detail) => refused(&detail),
         }
+    }
+
+    /// Counts a scrape until it is sent. Monitoring must outlast an overload, so it counts like the
+    /// outcome of a write: only the caller's own unread responses can refuse it.
+    fn counted(&self, text: String) -> Result<Bytes, ErrorDetail> {
+        let (Some(adapters), Ok(caller)) = (&self.adapters, &self.peer.0) else {
+            return Ok(text.into());
+        };
+        let (bodies, caller) = (&adapters.bodies, &caller.actor.principal);
+        bodies.check_overdraft(caller)?;
+        let memory = bodies.respond(caller, text.len(), Effect::Writes)?;
+        Ok(carrying(text, memory))
     }
 }
 

@@ -44,5 +44,6 @@ pub(super) fn start(
             providers,
             service: service.clone(),
         }),
+        bodies: service.bodies().clone(),
     })
 }
