@@ -71,9 +71,9 @@ fn compare_in_four_parts(part_entries: usize) {
 fn the_tables_of_an_interrupted_run_are_discarded() {
     let directory = tempfile::tempdir().unwrap();
     let scratch = directory.path().join("state/run");
-    let mut workload = Workload::import(1);
+    let (mut workload, options) = (Workload::import(1), bulk());
     for index in 1..=2 {
-        let stores = open_with(directory.path(), &bulk()).unwrap();
+        let stores = open_with(directory.path(), &options).unwrap();
         let entries = vec![workload.entry(5).0];
         stores.state.apply(entries).wait().unwrap();
         let durable = stores.state.durable_applied().unwrap();
