@@ -234,9 +234,11 @@ impl Canvas {
 
 /// Writes a compressed stream. Font programs require `Length1`; other streams ignore it.
 pub(crate) fn write_stream(pdf: &mut Pdf, id: Ref, bytes: &[u8]) -> Result<(), ProduceError> {
+    // Level 1 uses fixed codes, and makes a document about a third larger.
+    const LEVEL: i32 = 2;
     // Not zeros: jemalloc clears a large block by unmapping its pages, which then fault again.
     let mut buffer = vec![u8::MAX; compress_bound(bytes.len())];
-    let (compressed, status) = compress_slice(&mut buffer, bytes, DeflateConfig::best_speed());
+    let (compressed, status) = compress_slice(&mut buffer, bytes, DeflateConfig::new(LEVEL));
     if status != ReturnCode::Ok {
         return Err(ProduceError::Encode("card.pdf"));
     }
