@@ -112,7 +112,9 @@ impl Api {
         request: Request,
     ) -> Result<Response, ErrorDetail> {
         let row = (route.row)();
-        let admitted = self.gate.admit(row, Arc::clone(&caller), None, Arrival::Unread)?;
+        let admitted = self
+            .gate
+            .admit(row, Arc::clone(&caller), None, Arrival::Unread)?;
         let serve = |context: CallContext| async move {
             let call = read(&self.service, context.actor(), route, request).await?;
             let count = || self.gate.count_write(&context.actor().principal);
