@@ -3,13 +3,14 @@
 use banyan_domain::legacy::{Repair, has_drifted};
 use banyan_domain::values::limits::TERM_RECORDS_MAX;
 use banyan_domain::{
-    FeatureLevel, FindingCode, Household, LookUp, MemoryView, Place, Relation, Sex, Text, WardCode,
-    apply,
+    FeatureLevel, FindingCode, Household, LookUp, MemoryView, Place, Relation, Sex, TaskKind, Text,
+    WardCode, apply,
 };
 
 use crate::candidates::limits_of;
 use crate::fixtures::{context, made, person, province, registration};
 use crate::growth::versions_read;
+use crate::reversals::has_task;
 use crate::story::Registry;
 use crate::upgrade_law;
 use crate::watched::Watched;
@@ -124,4 +125,68 @@ fn a_form_reads_no_head_of_another_hamlet() {
         (1..=10).map(|hamlet| couple(hamlet).map(|form| versions_read(&mut registry, &form))),
     );
     assert_eq!(reads[1], reads[9]);
+}
+
+const LAST_HEAD: &str = "RegisterPerson; name: Hồ Văn Bính; sex: MALE; born: 1940-01-02; \
+    lives-at: 40/412/16663/Xóm Cuối; household: 1 HEAD";
+
+/// A ward with more heads of a household 1 than a search reads.
+fn crowded_ward() -> Registry {
+    let mut registry = Registry::default();
+    for [head, _] in (1..=HAMLETS).map(couple) {
+        registry.step(&head, "accepted");
+    }
+    registry
+}
+
+/// Asserts that two records share a household, and that neither has drifted or reports a limit.
+fn assert_joined(registry: &Registry, persons: [u64; 2]) {
+    let [one, other] = persons.map(|it| registry.record(it).residence.unwrap().household());
+    assert_eq!(one, other);
+    for id in persons {
+        assert!(limits_of(registry, id).is_empty());
+        assert_eq!(has_drifted(&registry.view, &registry.record(id)), Ok(false));
+    }
+    assert!(!has_task(registry, TaskKind::TooManyCandidates));
+}
+
+fn has_finding(registry: &Registry, id: u64, code: FindingCode) -> bool {
+    let findings = registry.record(id).findings;
+    findings.iter().any(|it| it.code == code)
+}
+
+#[test]
+fn a_head_who_finds_a_waiting_member_leaves_no_limit_finding() {
+    const WIFE: &str = "RegisterPerson; name: Vũ Thị Hai; born: 1942; \
+        lives-at: 40/412/16663; household: 1 SPOUSE; head: Hồ Văn Bính";
+    let mut registry = crowded_ward();
+    registry.step(WIFE, "accepted");
+    assert_eq!(limits_of(&registry, HAMLETS + 1), ["household"]);
+    registry.step(LAST_HEAD, "accepted");
+    assert_joined(&registry, [HAMLETS + 1, HAMLETS + 2]);
+}
+
+#[test]
+fn a_search_that_was_cut_short_contradicts_nothing() {
+    const CHILD: &str = "RegisterPerson; name: Hồ Thị Ba; born: 1970; \
+        lives-at: 40/412/16663; household: 1 CHILD; head: Hồ Văn Bính";
+    let (head, child) = (HAMLETS + 1, HAMLETS + 2);
+    let mut registry = crowded_ward();
+    registry.step(LAST_HEAD, "accepted");
+    registry.step(CHILD, "accepted");
+    assert_eq!(limits_of(&registry, child), ["household"]);
+    assert!(!has_finding(
+        &registry,
+        child,
+        FindingCode::RelativeContradicted
+    ));
+    assert_eq!(
+        has_drifted(&registry.view, &registry.record(child)),
+        Ok(false)
+    );
+    registry.step(
+        &format!("CorrectPerson; pin: #{head}; cmnd: 181234567"),
+        "accepted",
+    );
+    assert_joined(&registry, [head, child]);
 }

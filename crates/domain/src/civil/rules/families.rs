@@ -47,7 +47,7 @@ pub(crate) struct Family<'a> {
     /// Records to compare again with those that they name.
     pub(crate) pending: Vec<At>,
     /// The heads that these searches have found. Linking changes no form's household or address.
-    heads: BTreeMap<Vec<(Term, Search)>, Vec<household::Head>>,
+    heads: BTreeMap<Vec<(Term, Search)>, household::Heads<household::Head>>,
     /// Whether records are opened when they are staged.
     is_open: bool,
     /// One entry for each opened record.

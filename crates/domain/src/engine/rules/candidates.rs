@@ -49,6 +49,18 @@ pub(crate) struct Candidates<'a> {
     reads: &'a Reads,
 }
 
+impl Candidates<'_> {
+    /// Whether the search must be reported unless it finds what it needs.
+    pub(crate) const fn is_partial(&self) -> bool {
+        self.omitted.is_some()
+    }
+
+    /// The persons, for a rule that reads them all and then decides on [`Work::cut_short`].
+    pub(crate) fn unreported(self) -> std::vec::IntoIter<PersonId> {
+        self.persons
+    }
+}
+
 impl Iterator for Candidates<'_> {
     type Item = PersonId;
 
@@ -83,7 +95,7 @@ impl<'a> Work<'a> {
         })
     }
 
-    /// Reports a search that a limit other than that of [`Self::candidates`] has ended.
+    /// Reports a search that a limit has ended, where [`Candidates`] does not.
     pub(crate) fn cut_short(&self, search: Search) {
         self.reads.cut_short.borrow_mut().extend(search.field());
     }

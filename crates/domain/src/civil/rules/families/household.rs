@@ -34,6 +34,13 @@ pub(crate) struct Head {
     only_at: Option<String>,
 }
 
+/// What a search for heads has found.
+pub(crate) struct Heads<T> {
+    found: Vec<T>,
+    /// A limit has ended the search, so a head who was not found may still exist.
+    is_partial: bool,
+}
+
 /// Where in its ward to look for the heads with a form's short number.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Streets {
@@ -119,24 +126,43 @@ impl Family<'_> {
         self.find(&self.searches_for_heads(data, Streets::All))
     }
 
-    /// The other records that claim to head the household with this record's ward and number.
-    fn heads_by_number(&mut self, at: At) -> Result<Vec<At>, ViewFault> {
-        let Some(term) = Term::of_heads(&self.after(at).data) else {
-            return Ok(Vec::new());
-        };
-        let searches = self.searches_for_heads(&self.after(at).data, Streets::Own);
-        if !self.heads.contains_key(&searches) {
-            let stored = self.find(&searches)?;
-            let heads = self.read_heads(term, stored)?;
-            self.heads.insert(searches.clone(), heads);
+    /// The records other than `at` that claim to head the household with a form's ward and number.
+    /// The caller reports a partial search that has not found what it needs.
+    fn heads_by_number(&mut self, at: At, data: &PersonData) -> Result<Heads<At>, ViewFault> {
+        let searches = self.searches_for_heads(data, Streets::Own);
+        if let Some(term) = Term::of_heads(data)
+            && !self.heads.contains_key(&searches)
+        {
+            let (mut stored, mut is_partial) = (Vec::new(), false);
+            for (searched, search) in &searches {
+                let candidates = self.work.candidates(searched, *search)?;
+                is_partial |= candidates.is_partial() && self.work.has(Feature::CandidateLimits);
+                stored.extend(candidates.unreported());
+            }
+            let found = self.read_heads(term, stored)?;
+            self.heads
+                .insert(searches.clone(), Heads { found, is_partial });
         }
-        let address = streets::folded_street(&self.after(at).data.permanent_residence);
-        let heads = self.heads.get(&searches).into_iter().flatten();
-        Ok(heads
+        let address = streets::folded_street(&data.permanent_residence);
+        let heads = self.heads.get(&searches);
+        let found = heads
+            .into_iter()
+            .flat_map(|it| &it.found)
             .filter(|it| it.only_at.is_none() || address.is_none() || it.only_at == address)
             .map(|it| it.at)
             .filter(|other| *other != at && !self.after(*other).is_closed())
-            .collect())
+            .collect();
+        let is_partial = heads.is_some_and(|it| it.is_partial);
+        Ok(Heads { found, is_partial })
+    }
+
+    /// Whether only the limit of a search in the whole ward can have kept a form from this head.
+    pub(super) fn is_beyond_limit(&self, at: At, head: At) -> bool {
+        let (member, head) = (self.after(at), self.after(head));
+        Feature::CandidateLimits.indexes(self.work.features, member.person)
+            && streets::searched(&member.data).is_none()
+            && claims_headship(head)
+            && Term::of_heads(&member.data).is_some_and(|it| Term::of_heads(&head.data) == Some(it))
     }
 
     /// Those of the `stored` and the staged records that are heads under `term` now.
@@ -161,14 +187,52 @@ impl Family<'_> {
     }
 
     fn has_rival(&mut self, at: At) -> Result<bool, ViewFault> {
-        let heads = self.heads_by_number(at)?;
+        let data = Arc::clone(&self.after(at).data);
+        let heads = self.heads_by_number(at, &data)?;
+        if heads.is_partial {
+            self.work.cut_short(Search::Household);
+        }
         let lives = |at: At| !self.after(at).is_gone();
         // A former head who has returned to the household is no rival.
         let is_member = |it: At| {
             self.work.has(Feature::DerivedFamily)
                 && self.after(it).household() == self.after(at).household()
         };
-        Ok(lives(at) && heads.into_iter().any(|it| lives(it) && !is_member(it)))
+        Ok(lives(at)
+            && heads
+                .found
+                .into_iter()
+                .any(|it| lives(it) && !is_member(it)))
+    }
+
+    /// Returns the head whom a form names, or reports why there is none.
+    fn find_head(&mut self, at: At, named: &RelatedPerson) -> Result<Option<At>, ViewFault> {
+        let data = Arc::clone(&self.after(at).data);
+        let mut heads = match named.pin {
+            Some(_) => Heads {
+                found: Vec::from_iter(self.named(named)?),
+                is_partial: false,
+            },
+            None => self.heads_by_number(at, &data)?,
+        };
+        if self.work.has(Feature::DerivedFamily) && named.pin.is_none() {
+            self.prefer_known_head(at, &mut heads.found)?;
+        }
+        let mut head = None;
+        for candidate in heads.found.iter().copied() {
+            if head.is_none() && self.describes(named, candidate)? {
+                head = Some(candidate);
+            }
+        }
+        if head.is_some() {
+            return Ok(head);
+        }
+        if heads.is_partial {
+            self.work.cut_short(Search::Household);
+        } else if !heads.found.is_empty() || self.names_former_head(at, named)? {
+            self.flag(at, FindingCode::RelativeContradicted, HEAD);
+        }
+        Ok(None)
     }
 
     /// Seats a member in the household of the head whom their form names.
@@ -176,25 +240,12 @@ impl Family<'_> {
         if let Some(household) = self.missed_household(at, named)? {
             return self.seat(at, household);
         }
-        let mut candidates = match named.pin {
-            Some(_) => Vec::from_iter(self.named(named)?),
-            None => self.heads_by_number(at)?,
-        };
-        if self.work.has(Feature::DerivedFamily) && named.pin.is_none() {
-            self.prefer_known_head(at, &mut candidates)?;
-        }
-        let mut head = None;
-        for candidate in candidates.iter().copied() {
-            if head.is_none() && self.describes(named, candidate)? {
-                head = Some(candidate);
-            }
-        }
-        let Some(head) = head else {
-            if !candidates.is_empty() || self.names_former_head(at, named)? {
-                self.flag(at, FindingCode::RelativeContradicted, HEAD);
-            }
+        let Some(head) = self.find_head(at, named)? else {
             return Ok(());
         };
+        // An earlier search for this head may have reached its limit.
+        let findings = &mut self.after_mut(at).findings;
+        findings.retain(|it| it.code != FindingCode::TooManyCandidates || it.field != "household");
         let (ours, theirs) = (
             Arc::clone(&self.after(at).data),
             Arc::clone(&self.after(head).data),

@@ -761,7 +761,11 @@ impl Family<'_> {
             };
             let by_number =
                 stated.number().is_some() && stated.head().is_some_and(|it| it.pin.is_none());
-            if by_number && person.residence.is_none() && !person.findings.iter().any(is_told) {
+            if by_number
+                && person.residence.is_none()
+                && !person.findings.iter().any(is_told)
+                && !self.is_beyond_limit(at, head)
+            {
                 self.contradict(at, NUMBER);
             }
             let named = Some(self.present(stated.head(), head)?);
