@@ -180,6 +180,8 @@ features! {
     StreetTerms: RELEASE_0_5, Migration;
     /// A guardian's wards have a limit of their own, and do not count towards that of links.
     WardsCountApart: RELEASE_0_5, Migration;
+    /// A household number also leads to a head under its ward's other codes.
+    HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -190,3 +190,68 @@ fn a_search_that_was_cut_short_contradicts_nothing() {
     );
     assert_joined(&registry, [head, child]);
 }
+
+/// A registry in which ward 16663 has absorbed 16666.
+fn merged_wards() -> Registry {
+    let mut registry = Registry::default();
+    registry.step(
+        "ReformUnits; since: 2026-01-01; units: 16663 Phường Thành Vinh in 412 <- 16663 16666",
+        "accepted",
+    );
+    registry
+}
+
+const BEFORE_MERGER: &str = "2025-03-02";
+const AFTER_MERGER: &str = "2026-06-12";
+
+fn head_at(address: &str, issued: &str, born: u16) -> String {
+    format!(
+        "RegisterPerson; name: Hồ Văn Bính; sex: MALE; born: {born}-01-02; issued: {issued}; \
+         lives-at: 40/412/{address}; household: 7777 HEAD"
+    )
+}
+
+fn child_at(address: &str, issued: &str) -> String {
+    format!(
+        "RegisterPerson; name: Hồ Thị Ba; born: 1990; issued: {issued}; \
+         lives-at: 40/412/{address}; household: 7777 CHILD; head: Hồ Văn Bính"
+    )
+}
+
+#[test]
+fn a_household_number_leads_across_a_ward_merger_in_either_order() {
+    let (old, new) = ("16666/Xóm Lẻ", "16663/Xóm Lẻ");
+    for [head, child] in [
+        [
+            head_at(old, BEFORE_MERGER, 1960),
+            child_at(new, AFTER_MERGER),
+        ],
+        [
+            head_at(new, AFTER_MERGER, 1960),
+            child_at(old, BEFORE_MERGER),
+        ],
+    ] {
+        for forms in [[&head, &child], [&child, &head]] {
+            let mut registry = merged_wards();
+            for form in forms {
+                registry.step(form, "accepted");
+            }
+            assert_joined(&registry, [1, 2]);
+        }
+    }
+}
+
+#[test]
+fn the_households_of_two_former_wards_stay_apart() {
+    let mut registry = merged_wards();
+    registry.step(&head_at("16666/Xóm Lẻ", BEFORE_MERGER, 1960), "accepted");
+    registry.step(&child_at("16663/Xóm Lẻ", BEFORE_MERGER), "accepted");
+    assert!(registry.record(2).residence.is_none());
+
+    let mut registry = merged_wards();
+    registry.step(&head_at("16663/Xóm Chùa", BEFORE_MERGER, 1950), "accepted");
+    registry.step(&head_at("16666/Xóm Lẻ", BEFORE_MERGER, 1960), "accepted");
+    registry.step(&child_at("16663/Xóm Lẻ", AFTER_MERGER), "accepted");
+    assert_joined(&registry, [2, 3]);
+    assert!(!has_finding(&registry, 2, FindingCode::TwoHeads));
+}

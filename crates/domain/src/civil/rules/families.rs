@@ -173,7 +173,10 @@ impl<'a> Family<'a> {
         let Staged { before, after, .. } = &self.change.records[at];
         let named = |pin| (Term::of_named(pin), Search::Relatives);
         let members = |home: &PersonVersion, head: &PersonVersion| {
-            Term::of_members(&home.data, &head.data.name).map(|it| (it, Search::Household))
+            let recoded = self.under_other_wards(&home.data);
+            let forms = recoded.iter().chain([&*home.data]);
+            let terms = forms.filter_map(|it| Term::of_members(it, &head.data.name));
+            Vec::from_iter(terms.map(|it| (it, Search::Household)))
         };
         let merged = after.closed_records().filter_map(|link| link.pin);
         let mut searches: Vec<_> = after.pin.into_iter().chain(merged).map(named).collect();
@@ -196,7 +199,7 @@ impl<'a> Family<'a> {
             searches.extend(versions.iter().filter_map(|it| it.pin).map(named));
             versions.dedup_by(|one, other| one.data.name == other.data.name);
             for home in before.iter().chain([after]) {
-                searches.extend(versions.iter().filter_map(|it| members(home, it)));
+                searches.extend(versions.iter().flat_map(|it| members(home, it)));
             }
         }
         searches.sort_unstable();

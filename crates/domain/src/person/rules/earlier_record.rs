@@ -15,7 +15,7 @@ use crate::units::Area;
 use crate::{
     AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, PersonData, PersonId,
     PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Timestamp, VersionNumber,
-    ViewFault, fold,
+    ViewFault, WardCode, fold,
 };
 
 /// Probable duplicates that one registration flags.
@@ -235,15 +235,23 @@ pub(crate) fn matching(
 
 /// The identity terms of `data` under the other codes that its ward has, or had before a reform.
 pub(crate) fn terms_across_reforms(work: &Work<'_>, data: &PersonData) -> Vec<Term> {
-    if !work.has(Feature::DuplicatesAcrossReforms) || work.units.last_reform().is_none() {
+    if !work.has(Feature::DuplicatesAcrossReforms) {
         return Vec::new();
     }
-    let (home, mut codes) = (home(data), BTreeSet::new());
-    for ward in work.units.possible_wards(&home) {
-        codes.extend(Area::new(work.units, Some(ward)).source_wards());
-    }
-    let others = codes.into_iter().filter(|it| Some(*it) != home.ward);
+    let others = other_ward_codes(work, &home(data)).into_iter();
     others.map(|it| Term::of_resident(data, it)).collect()
+}
+
+/// The other codes that the ward of a place has, or had before a reform.
+pub(crate) fn other_ward_codes(work: &Work<'_>, place: &Place) -> BTreeSet<WardCode> {
+    let mut codes = BTreeSet::new();
+    if work.units.last_reform().is_some() {
+        for ward in work.units.possible_wards(place) {
+            codes.extend(Area::new(work.units, Some(ward)).source_wards());
+        }
+    }
+    codes.retain(|it| Some(*it) != place.ward);
+    codes
 }
 
 /// Whether `other` may have lived in the ward of `new`. A term does not show that, because a reform

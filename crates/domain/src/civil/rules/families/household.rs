@@ -7,11 +7,12 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
 use crate::indexes::{Term, streets};
+use crate::person::rules::earlier_record::other_ward_codes;
 use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
-    CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId, Locality,
-    PersonData, PersonField, PersonId, PersonVersion, Place, RelatedPerson, Relation,
+    AreaCode, CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId,
+    Locality, PersonData, PersonField, PersonId, PersonVersion, Place, RelatedPerson, Relation,
     RelationToHead, Residence, ResidenceEnding, ViewFault, fold,
 };
 
@@ -205,6 +206,60 @@ impl Family<'_> {
                 .any(|it| lives(it) && !is_member(it)))
     }
 
+    /// A form with a household number, as it would read under each other code of its ward.
+    pub(super) fn under_other_wards(&self, data: &PersonData) -> Vec<PersonData> {
+        if !self.work.has(Feature::HouseholdsAcrossReforms) || Term::of_heads(data).is_none() {
+            return Vec::new();
+        }
+        let recoded = |ward| {
+            let mut form = data.clone();
+            form.permanent_residence.ward = Some(ward);
+            form
+        };
+        let codes = other_ward_codes(self.work, &data.permanent_residence);
+        codes.into_iter().map(recoded).collect()
+    }
+
+    /// The heads under the other codes of a form's ward who fit its number, name and street.
+    fn heads_across_reforms(
+        &mut self,
+        at: At,
+        named: &RelatedPerson,
+    ) -> Result<Heads<At>, ViewFault> {
+        let (mut found, mut is_partial) = (Vec::new(), false);
+        if named.pin.is_some() {
+            return Ok(Heads { found, is_partial });
+        }
+        let data = Arc::clone(&self.after(at).data);
+        for form in self.under_other_wards(&data) {
+            let heads = self.heads_by_number(at, &form)?;
+            is_partial |= heads.is_partial;
+            for head in heads.found {
+                let theirs = &self.after(head).data.permanent_residence;
+                if !found.contains(&head)
+                    && self.is_same_commune(&data.permanent_residence, theirs)
+                    && streets_agree(&data.permanent_residence, theirs)
+                    && self.describes(named, head)?
+                    && (self.ward_covers(at, head)? || self.ward_covers(head, at)?)
+                {
+                    found.push(head);
+                }
+            }
+        }
+        Ok(Heads { found, is_partial })
+    }
+
+    /// Whether the ward of one address, on the day it was stated, included the other address.
+    /// Wards that were still apart numbered their households independently.
+    fn ward_covers(&self, at: At, other: At) -> Result<bool, ViewFault> {
+        let Some(ward) = self.after(at).data.permanent_residence.ward else {
+            return Ok(false);
+        };
+        let units = self.work.units.of_day(self.address_date(at)?);
+        let place = &self.after(other).data.permanent_residence;
+        Ok(units.of(place).any(|it| it == AreaCode::Ward(ward)))
+    }
+
     /// Returns the head whom a form names, or reports why there is none.
     fn find_head(&mut self, at: At, named: &RelatedPerson) -> Result<Option<At>, ViewFault> {
         let data = Arc::clone(&self.after(at).data);
@@ -224,10 +279,25 @@ impl Family<'_> {
                 head = Some(candidate);
             }
         }
-        if head.is_some() {
+        let agrees = |it: At| {
+            streets_agree(
+                &data.permanent_residence,
+                &self.after(it).data.permanent_residence,
+            )
+        };
+        if head.is_some_and(agrees) {
             return Ok(head);
         }
-        if heads.is_partial {
+        let across = self.heads_across_reforms(at, named)?;
+        if let [only] = across.found[..] {
+            return Ok(Some(only));
+        }
+        if across.found.len() > 1 {
+            // The address does not tell the households of two former wards apart.
+            self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+        } else if head.is_some() {
+            return Ok(head);
+        } else if heads.is_partial || across.is_partial {
             self.work.cut_short(Search::Household);
         } else if !heads.found.is_empty() || self.names_former_head(at, named)? {
             self.flag(at, FindingCode::RelativeContradicted, HEAD);
