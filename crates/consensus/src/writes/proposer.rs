@@ -1,7 +1,7 @@
 //! One task that turns concurrent proposals into few log entries.
 //!
 //! Callers encode their commands themselves and wait in a bounded queue. The task takes all that wait, up to the bounds of an
-//! entry, stamps the leader's time and proposes; several entries may be under way. While all places are taken, the queue
+//! entry, stamps the leader's time and proposes; several entries may be in flight. While all places are taken, the queue
 //! grows and the next entry gets larger: batches follow the load, and no timer adds delay when there is none.
 //!
 //! Each caller gets its slice of the entry's outcomes. A caller that stops waiting before its commands were taken has
@@ -39,9 +39,9 @@ const _: () = assert!(ENTRY_WEIGHT_MAX <= ENTRY_COMMANDS_MAX);
 pub(crate) const ENTRY_BYTES_JOINED: usize = 1 << 20;
 /// Encoded bytes of one entry at most: what a single caller may propose at once.
 pub const ENTRY_BYTES_MAX: usize = 4 << 20;
-/// Entries under way at once.
+/// Entries in flight at once.
 pub(crate) const ENTRIES_IN_FLIGHT_MAX: usize = 8;
-/// Entries of small callers under way at once while all voters are near.
+/// Entries of small callers in flight at once while all voters are near.
 const ENTRIES_IN_FLIGHT_NEAR: usize = 2;
 /// A voter is near if it answers a ping within this time.
 const NEAR_ROUND_TRIP: Duration = Duration::from_millis(10);
