@@ -41,16 +41,17 @@ use crate::{
 
 const DERIVED: &str = Repair::FamilyDerived.reason();
 
-/// The records that one log entry migrates to `target`, so that it is as heavy as a full entry of
-/// commands.
+/// The records that one log entry migrates to `target`.
 #[must_use]
-pub const fn step_records(target: FeatureLevel) -> u32 {
-    let record_weight = match target {
-        // These write most of the indexes and derive every family.
-        FeatureLevel::RELEASE_0_3 | FeatureLevel::RELEASE_0_4 => 12,
-        _ => 4,
-    };
-    (ENTRY_WEIGHT_MAX / record_weight) as u32
+pub fn step_records(target: FeatureLevel) -> u32 {
+    // A step sees its whole range as migrated, so its size can affect what it stores.
+    const AS_RELEASED: u32 = 1_000;
+    const RECORD_WEIGHT: usize = 4;
+    if target <= FeatureLevel::RELEASE_0_4 {
+        AS_RELEASED
+    } else {
+        (ENTRY_WEIGHT_MAX / RECORD_WEIGHT) as u32
+    }
 }
 
 /// Migrates a range of records to `target` from the level before it.
