@@ -17,7 +17,7 @@ SCRIPTS := crates/xtask/scripts
 
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(TARGET)/debug
-SHIPPED := $(TARGET)/release
+RELEASE := $(TARGET)/release
 ROCKSDB := $(if $(filter /%,$(TARGET)),,$(CURDIR)/)$(TARGET)/rocksdb-$(shell sed -n '/^name = "librocksdb-sys"/{n;s/.*"\(.*\)"/\1/p}' Cargo.lock)
 # A changed recipe gets a new folder, which also makes cargo link the new archive.
 ROCKSDB := $(ROCKSDB)-$(firstword $(shell cat crates/storage/rocksdb.sh crates/storage/crc32c.cc | cksum))
@@ -58,6 +58,14 @@ define build_env
 export ROCKSDB_LIB_DIR="$(ROCKSDB)" ROCKSDB_STATIC=1 BANYAN_TOOLS="$(TOOLS)"
 endef
 
+# Builds the given programs in $(PROGRAMS). Cargo alone cannot build the shipped profile.
+PROGRAMS = $(TARGET)/$(PROFILE:dev=debug)
+define build_programs
+$(if $(filter shipped,$(PROFILE)),$(SCRIPTS)/shipped.sh "$(TARGET)",cargo build --locked --workspace --profile $(PROFILE) $(addprefix --bin ,$(1)))
+endef
+package bench-day bench-scale bench-large bench-nation: PROFILE := shipped
+bench: PROFILE := $(if $(QUICK),release,shipped)
+
 # Runs the tests that the given arguments of the test harness select, with nextest if installed.
 # Many tests mostly wait for timeouts, so more run at once than there are cores.
 define run_tests
@@ -81,7 +89,7 @@ help: ## List the targets
 	echo "  INSTALL=0    never install anything; name what is missing and stop"
 	echo "  MINUTES=n    make chaos and make chaos-long inject faults for so long (default 10); SEED=n draws those of another run"
 	echo "  SEEDS=n      make sim-long runs so many seeds (default 1000); FROM=n is the first of them (default: 301)"
-	echo "  PREFIX=dir   make install puts the programs in dir/bin (default /usr/local); PROFILE=dev installs the faster build"
+	echo "  PREFIX=dir   make install puts the programs in dir/bin (default /usr/local); PROFILE=dev builds sooner, PROFILE=shipped runs faster"
 	echo "  QUICK=1      make bench tries everything for a second each, and writes no document"
 	echo "  FORCE=1      go on although disk or memory look too small"
 
@@ -111,14 +119,14 @@ build: rocksdb ## Build all programs, including the simulator and the benchmarks
 
 install: rocksdb ## Build banyan, banyand and banyan-abis for release and install them under PREFIX
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis
-	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(TARGET)/$(PROFILE:dev=debug)"/{banyan,banyand,banyan-abis}
+	$(call build_programs,banyan banyand banyan-abis)
+	install -D -m 755 -t "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)/bin" "$(PROGRAMS)"/{banyan,banyand,banyan-abis}
 
-package: rocksdb ## Build a Debian package and a tarball in target/package
+package: rocksdb ## Build a Debian package and a tarball in target/package, with a profile-guided banyand
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis
+	$(call build_programs,banyan banyand banyan-abis)
 	rm -rf target/package
-	cluster/package/build.sh "$(TARGET)/$(PROFILE:dev=debug)" target/package
+	cluster/package/build.sh "$(PROGRAMS)" target/package
 
 check-package: abis
 	@cluster/package/test.sh "$(BIN)"
@@ -141,13 +149,13 @@ bench-tools:
 
 bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md. QUICK=1 runs a smoke test
 	@$(build_env)
-	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
-	"$(SHIPPED)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick) $(if $(BASELINE),--baseline "$(BASELINE)")
+	$(call build_programs,banyan banyand banyan-bench)
+	"$(PROGRAMS)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick) $(if $(BASELINE),--baseline "$(BASELINE)")
 	if [ -n "$(QUICK)" ]; then
-	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
+	  "$(PROGRAMS)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
 	  echo "bench: a smoke run; docs/internals/performance.md is not touched."
 	else
-	  "$(SHIPPED)/banyan-bench" report --from target/bench/peers.json --to docs/internals
+	  "$(PROGRAMS)/banyan-bench" report --from target/bench/peers.json --to docs/internals
 	fi
 
 .PHONY: bench-day bench-large bench-nation
@@ -163,48 +171,47 @@ bench-nation: rocksdb ## Import into 68 real nodes and take the central site dow
 # With PERSONS or another PROFILE, the run is a trial and its page goes to target/bench.
 bench-day bench-scale bench-large bench-nation:
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-bench
-	bench="$(TARGET)/$(PROFILE:dev=debug)/banyan-bench"
+	$(call build_programs,banyan banyand banyan-bench)
+	bench="$(PROGRAMS)/banyan-bench"
 	"$$bench" $(RUN) $(if $(PERSONS),--persons $(PERSONS))
-	"$$bench" capacity --from target/bench/$(@:bench-%=%).json --to $(if $(PERSONS)$(PROFILE:release=),target/bench,docs/operate)
+	"$$bench" capacity --from target/bench/$(@:bench-%=%).json --to $(if $(PERSONS)$(PROFILE:shipped=),target/bench,docs/operate)
 
 bench-registry: rocksdb ## Ten years of events for 200,000 persons (or CITIZENS), with a site failure; writes target/bench/registry.json
 	@$(build_env)
-	echo "Building what would be shipped, in $(SHIPPED). The first time it takes as long as the first build for tests."
 	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
 	rm -f target/bench/registry.json
-	"$(SHIPPED)/banyan" synth live --citizens $(if $(filter file,$(origin CITIZENS)),200000,$(CITIZENS)) --dir target/bench/registry --report target/bench/registry.json
-	"$(SHIPPED)/banyan-bench" campaign --report target/bench/registry.json
+	"$(RELEASE)/banyan" synth live --citizens $(if $(filter file,$(origin CITIZENS)),200000,$(CITIZENS)) --dir target/bench/registry --report target/bench/registry.json
+	"$(RELEASE)/banyan-bench" campaign --report target/bench/registry.json
 
 bench-cards: rocksdb ## Card life cycles with the matcher, and each part's CPU time; writes target/bench/cards.json
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis --bin banyan-bench
-	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" cards
+	$(call build_programs,banyan banyand banyan-abis banyan-bench)
+	"$(PROGRAMS)/banyan-bench" cards
 
 bench-duplicates: rocksdb ## Duplicate detection compared with Splink; writes target/bench/duplicates.json
 	@$(build_env)
 	crates/bench/duplicates/tools.sh "$(TOOLS)/splink"
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan-bench-duplicates
-	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(TARGET)/$(PROFILE:dev=debug)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
+	"$(TOOLS)/splink/bin/python" -B crates/bench/duplicates/compare.py "$(PROGRAMS)/banyan-bench-duplicates" $(if $(QUICK),--persons 20000) $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench-biometrics
 bench-biometrics: rocksdb ## Matching accuracy and search speed on BANYAN_TEST_DATA; writes target/bench/biometrics.json
 	@test -f "$${BANYAN_TEST_DATA:-}/fingerprints/index.csv" || { echo "Set BANYAN_TEST_DATA; see docs/internals/biometric-accuracy.md." >&2; exit 1; }
 	$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --example banyan-bench-biometrics
-	"$(TARGET)/$(PROFILE:dev=debug)/examples/banyan-bench-biometrics"
+	"$(PROGRAMS)/examples/banyan-bench-biometrics"
 
 .PHONY: bench-sweep
 bench-sweep: rocksdb ## Rank every operation, page and everyday command by CPU time; ONLY=name selects; writes target/bench/ward.json
 	@$(build_env)
-	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-abis --bin banyan-bench
-	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" ward $(if $(SEED),--seed $(SEED)) $(if $(PERSONS),--persons $(PERSONS)) $(if $(ONLY),--only "$(ONLY)")
+	$(call build_programs,banyan banyand banyan-abis banyan-bench)
+	"$(PROGRAMS)/banyan-bench" ward $(if $(SEED),--seed $(SEED)) $(if $(PERSONS),--persons $(PERSONS)) $(if $(ONLY),--only "$(ONLY)")
 
 .PHONY: bench-outbox
 bench-outbox: rocksdb ## Drain 10,000 queued births (or ITEMS) beside importing them; writes target/bench/outbox.json
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyand --bin banyan-bench
-	"$(TARGET)/$(PROFILE:dev=debug)/banyan-bench" outbox $(if $(ITEMS),--items $(ITEMS))
+	"$(PROGRAMS)/banyan-bench" outbox $(if $(ITEMS),--items $(ITEMS))
 
 clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	@if [ -x "$(BIN)/banyan" ] && [ -d target/demo ]; then
@@ -307,7 +314,7 @@ sim: build ## Simulate a cluster under random faults for 300 seeds; writes targe
 sim-long: rocksdb ## Run SEEDS simulation seeds, starting at FROM, on a release build
 	@$(build_env)
 	cargo build --locked --workspace --release --bin banyan-sim
-	"$(SHIPPED)/banyan-sim" long --seeds $(SEEDS) --from $(FROM)
+	"$(RELEASE)/banyan-sim" long --seeds $(SEEDS) --from $(FROM)
 
 # The gates use the development profile, unless PROFILE is given on the command line.
 mutations chaos: PROFILE := dev
@@ -318,7 +325,7 @@ mutations: rocksdb ## Check that the simulation finds each seeded bug within 50 
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan-sim --features banyan-chaos-tests/seeded-bugs
 	mkdir -p target/proof
 	rm -f target/proof/banyan-sim-with-bugs
-	mv "$(TARGET)/$(PROFILE:dev=debug)/banyan-sim" target/proof/banyan-sim-with-bugs
+	mv "$(PROGRAMS)/banyan-sim" target/proof/banyan-sim-with-bugs
 	target/proof/banyan-sim-with-bugs bugs --seeds 50 --out target/proof/mutations.json
 
 chaos-tools:
@@ -329,12 +336,12 @@ chaos-long: rocksdb chaos-tools ## The same on a release build, for MINUTES; wri
 chaos chaos-long:
 	@$(build_env)
 	cargo build --locked --workspace --profile $(PROFILE) --bin banyan --bin banyand --bin banyan-chaos
-	"$(TARGET)/$(PROFILE:dev=debug)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
+	"$(PROGRAMS)/banyan-chaos" --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) --report target/proof/$@.json --dir target/chaos
 
 endurance: rocksdb ## Seven nodes under a mixed load for two hours, or as MINUTES says: memory, disk and latency must not drift. Run nothing beside it
 	@$(build_env)
 	cargo build --locked --release --workspace --bin banyan --bin banyand --bin banyan-bench
-	"$(SHIPPED)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
+	"$(RELEASE)/banyan-bench" endurance --minutes $(if $(filter file,$(origin MINUTES)),120,$(MINUTES)) --out target/endurance --report target/proof/endurance.json
 
 .PHONY: lint-scripts
 lint-scripts:

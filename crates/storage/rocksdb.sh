@@ -39,9 +39,10 @@ sed -i 's|"util/crc32c.cc"|"crc32c.inc"|' "$work"/part-*.cc
 cores=$(nproc)
 by_memory=$(awk '/^MemAvailable:/ { print int($2 / 2097152) }' /proc/meminfo)
 jobs=$((by_memory < 1 ? 1 : by_memory < cores ? by_memory : cores))
+# With -fPIC, GCC inlines no function that another library could replace. Only programs link this.
 compile() {
   # shellcheck disable=SC2086 # CXX may be a compiler with its wrapper.
-  ${CXX:-c++} -std=c++20 -O2 -fPIC -ffunction-sections -fdata-sections -w -include cstdint "${@:2}" -c "$1" -o "${1%.cc}.o"
+  ${CXX:-c++} -std=c++20 -O2 -fPIE -ffunction-sections -fdata-sections -w -include cstdint "${@:2}" -c "$1" -o "${1%.cc}.o"
   echo "    RocksDB: $(find "$(dirname "$1")" -name '*.o' | wc -l) of $(find "$(dirname "$1")" -name '*.cc' | wc -l) parts compiled"
 }
 export -f compile
