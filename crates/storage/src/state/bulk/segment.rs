@@ -1,8 +1,10 @@
 //! The changes of one group, immutable. Whichever thread first needs a family sorts it.
 
-use std::cmp::Ordering;
-use std::mem;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::cmp::{Ordering, Reverse};
+use std::collections::binary_heap::{BinaryHeap, PeekMut};
+use std::hint::black_box;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::{iter, mem};
 
 use crate::state::batch::{Changes, head};
 use crate::state::schema::Family;
@@ -38,7 +40,7 @@ fn record_bit(family: Family, key: &[u8]) -> Option<usize> {
 
 /// The place of a key in the buffer. Its value follows, and is empty for a deletion.
 pub(super) struct Slot {
-    pub(super) head: u128,
+    head: u128,
     start: usize,
     key_bytes: u32,
     value_bytes: u32,
@@ -51,6 +53,19 @@ impl Slot {
         Change { family, key, value }
     }
 }
+
+/// The next change of a segment in a merge. Of equal keys, the newest sorts first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Next<'a> {
+    head: u128,
+    key: &'a [u8],
+    /// The number of newer segments.
+    age: usize,
+    value: Option<&'a [u8]>,
+}
+
+/// The changes that a merge loads ahead in each segment. Together they fit the processor's cache.
+const MERGED_AHEAD: usize = 32;
 
 impl Segment {
     /// `observe` gets the changes of the indexes, in the order in which they were made.
@@ -103,12 +118,58 @@ impl Segment {
         })
     }
 
-    pub(super) fn key(&self, slot: &Slot) -> &[u8] {
+    fn key(&self, slot: &Slot) -> &[u8] {
         &self.buffer[slot.start..][..slot.key_bytes as usize]
     }
 
-    pub(super) fn change(&self, family: Family, slot: &Slot) -> Change<'_> {
-        slot.change(family, &self.buffer)
+    /// The newest change of each key of a family, in order. Each is fetched from memory only once.
+    pub(super) fn merge(
+        oldest_first: &[Arc<Self>],
+        family: Family,
+    ) -> impl Iterator<Item = Change<'_>> {
+        let segments = oldest_first.iter().rev().enumerate();
+        let mut rests = Vec::from_iter(segments.map(|(age, it)| it.in_order(family, age)));
+        let firsts = rests.iter_mut().filter_map(Iterator::next);
+        let mut heap = BinaryHeap::from_iter(firsts.map(Reverse));
+        let mut last = None;
+        iter::from_fn(move || {
+            loop {
+                let mut least = heap.peek_mut()?;
+                let Next {
+                    head,
+                    key,
+                    age,
+                    value,
+                } = least.0;
+                match rests[age].next() {
+                    Some(next) => least.0 = next,
+                    None => _ = PeekMut::pop(least),
+                }
+                if last.replace((head, key)) != Some((head, key)) {
+                    return Some(Change { family, key, value });
+                }
+            }
+        })
+    }
+
+    fn in_order(&self, family: Family, age: usize) -> impl Iterator<Item = Next<'_>> {
+        let chunks = self.slots(family).chunks(MERGED_AHEAD);
+        let loaded = chunks.inspect(move |slots| {
+            // The changes are scattered. In a short loop the processor overlaps the cache misses.
+            for slot in *slots {
+                let end = slot.start + slot.key_bytes as usize + slot.value_bytes as usize;
+                black_box(self.buffer[slot.start] ^ self.buffer[end - 1]);
+            }
+        });
+        loaded.flatten().map(move |slot| {
+            let Change { key, value, .. } = slot.change(family, &self.buffer);
+            Next {
+                head: slot.head,
+                key,
+                age,
+                value,
+            }
+        })
     }
 
     /// Leaves out segments that certainly have no key from `from` to `until`.
@@ -135,6 +196,8 @@ impl Segment {
             order => order.is_lt(),
         };
         let first = slots.partition_point(is_before);
-        slots[first..].iter().map(move |it| self.change(family, it))
+        slots[first..]
+            .iter()
+            .map(move |it| it.change(family, &self.buffer))
     }
 }

@@ -26,7 +26,7 @@ const KEYS_PER_BLOCK: usize = 24;
 /// Turns the hash of a term into that of all its further persons, which lies in the same block.
 const OTHERS: u64 = 0x85eb_ca6b;
 /// Changes whose memory is fetched together.
-pub(super) const PREFETCHED: usize = 64;
+const PREFETCHED: usize = 64;
 
 /// One cache line of a Bloom filter. A key sets one bit in each word.
 #[derive(Clone, Default)]

@@ -5,7 +5,6 @@
 
 use std::fmt::Display;
 use std::fs;
-use std::hint::black_box;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
@@ -17,8 +16,7 @@ use rocksdb::{
     UniversalCompactionStopStyle,
 };
 
-use super::segment::{Segment, Slot};
-use super::summary::PREFETCHED;
+use super::segment::Segment;
 use crate::fault::{DatabaseError, Fault};
 use crate::files;
 use crate::pending::Answer;
@@ -61,21 +59,6 @@ impl Run {
         }
     }
 
-    /// The changes of a family, in order. The newest change of a key comes first.
-    fn sorted(&self, family: Family) -> Vec<(&Segment, &Slot)> {
-        let count = self.segments.iter().map(|it| it.slots(family).len()).sum();
-        let mut slots = Vec::with_capacity(count);
-        for segment in self.segments.iter().rev() {
-            slots.extend(segment.slots(family).iter().map(|it| (&**segment, it)));
-        }
-        // A stable sort merges the segments.
-        slots.sort_by(|(left, a), (right, b)| {
-            let heads = a.head.cmp(&b.head);
-            heads.then_with(|| left.key(a).cmp(right.key(b)))
-        });
-        slots
-    }
-
     /// Writes the last change of each key of a family to a new table.
     fn write_table(&self, core: &Core, family: Family, path: &Path) -> Result<(), rocksdb::Error> {
         let mut options = core.options.state_family(family, &core.shared);
@@ -83,21 +66,12 @@ impl Run {
             // The writer compresses as for the last level, but these tables will be merged.
             options.set_bottommost_compression_type(DBCompressionType::None);
         }
-        let (mut table, mut last) = (SstFileWriter::create(&options), None);
+        let mut table = SstFileWriter::create(&options);
         table.open(path)?;
-        let sorted = self.sorted(family);
-        for slots in sorted.chunks(PREFETCHED) {
-            // The keys are scattered. In a short loop the processor overlaps the cache misses.
-            for (segment, slot) in slots {
-                black_box(segment.key(slot).first().copied());
-            }
-            for (segment, slot) in slots {
-                let change = segment.change(family, slot);
-                match change.value {
-                    _ if last.replace(change.key) == Some(change.key) => {}
-                    Some(value) => table.put(change.key, value)?,
-                    None => table.delete(change.key)?,
-                }
+        for change in Segment::merge(&self.segments, family) {
+            match change.value {
+                Some(value) => table.put(change.key, value)?,
+                None => table.delete(change.key)?,
             }
         }
         table.finish()
