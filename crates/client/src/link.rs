@@ -87,7 +87,7 @@ impl Link {
         }
         let (channel, path) = (self.channel(), PathAndQuery::from_static(path));
         Box::pin(async move {
-            let mut client = boxed::ready(channel).await?;
+            let mut client = boxed::ready(channel, boxed::whole).await?;
             let codec = MessageCodec::<Bytes, Bytes>::new(Ok, BufferSettings::default());
             Ok(client.unary(request, path, codec).await?.into_inner())
         })
