@@ -88,9 +88,13 @@ impl Channels {
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(Some(self.connect_timeout));
-        let connector = tcp.map_response(|stream: TokioIo<_>| {
+        let transport = self.transport;
+        let connector = tcp.map_response(move |stream: TokioIo<_>| {
             let watched = Watched::new(stream.into_inner(), SILENCE_MAX, Progress::default());
-            TokioIo::new(watched)
+            TokioIo::new(match transport {
+                Transport::Unary => watched.gathering(),
+                Transport::Streams => watched,
+            })
         });
         let mut new = Open {
             channel: Arc::new(Channel::new(

@@ -5,12 +5,12 @@
 //! succeeds counts too, because the other side must have acknowledged earlier bytes.
 
 use std::io;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, BufWriter, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep};
 
@@ -19,6 +19,10 @@ pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// Unsent bytes that the kernel accepts. More would hide progress, and delay pings and small calls.
 const UNSENT_BYTES_MAX: u32 = 32 << 10;
+/// Room for the headers and the message of a usual request.
+const GATHERED_BYTES_MAX: usize = 4 << 10;
+/// A flush of fewer bytes may hold only headers. h2 flushes after each message of this size.
+const HEADERS_BYTES_MAX: usize = 256;
 
 /// Keeps unsent data out of the kernel's buffer. This does not limit the data in flight.
 pub fn limit_unsent(stream: &TcpStream) {
@@ -49,7 +53,9 @@ impl Progress {
 /// Fails after `silence_max` without progress. The protocol above must ping when it is idle.
 #[derive(Debug)]
 pub struct Watched {
-    stream: TcpStream,
+    /// Has no capacity unless the connection is [gathering](Self::gathering).
+    stream: BufWriter<TcpStream>,
+    has_yielded: bool,
     silence_max: Duration,
     progress: Progress,
     alive_at: Instant,
@@ -63,13 +69,22 @@ impl Watched {
     pub fn new(stream: TcpStream, silence_max: Duration, progress: Progress) -> Self {
         limit_unsent(&stream);
         Self {
-            stream,
+            stream: BufWriter::with_capacity(0, stream),
+            has_yielded: false,
             silence_max,
             progress,
             alive_at: Instant::now(),
             is_blocked: false,
             timer: Box::pin(sleep(silence_max)),
         }
+    }
+
+    /// Sends a request's headers and message in one write. hyper passes the message on from another
+    /// task once the headers are written, so a small flush first lets other tasks run.
+    #[must_use]
+    pub fn gathering(mut self) -> Self {
+        self.stream = BufWriter::with_capacity(GATHERED_BYTES_MAX, self.stream.into_inner());
+        self
     }
 
     fn poll_silence<T>(&mut self, context: &mut Context<'_>) -> Poll<io::Result<T>> {
@@ -84,11 +99,15 @@ impl Watched {
         Poll::Pending
     }
 
-    fn written(
+    fn written<T>(
         &mut self,
         context: &mut Context<'_>,
-        result: Poll<io::Result<usize>>,
-    ) -> Poll<io::Result<usize>> {
+        result: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        if result.is_ready() && !self.stream.buffer().is_empty() {
+            // A write into the buffer is no sign of life.
+            return result;
+        }
         let was_blocked = std::mem::replace(&mut self.is_blocked, result.is_pending());
         if self.is_blocked {
             return self.poll_silence(context);
@@ -141,10 +160,20 @@ impl AsyncWrite for Watched {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
+        let gathered = self.stream.buffer().len();
+        if gathered == 0 {
+            return Poll::Ready(Ok(()));
+        }
+        if gathered < HEADERS_BYTES_MAX && !std::mem::replace(&mut self.has_yielded, true) {
+            return pin!(tokio::task::yield_now()).poll(context).map(Ok);
+        }
+        let result = Pin::new(&mut self.stream).poll_flush(context);
+        self.has_yielded = result.is_pending();
+        self.written(context, result)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.as_mut().poll_flush(context))?;
         Pin::new(&mut self.stream).poll_shutdown(context)
     }
 }
@@ -184,6 +213,19 @@ mod tests {
         assert_eq!(sent.unwrap_err().kind(), io::ErrorKind::TimedOut);
         assert!(began.elapsed() >= 2 * SILENCE);
         assert!(progress.moved_within(began.elapsed()) && !progress.moved_within(SILENCE / 2));
+    }
+
+    #[tokio::test]
+    async fn a_small_flush_waits_one_turn_for_more() {
+        let (watched, mut other) = pair(&Progress::default()).await;
+        let mut watched = watched.gathering();
+        watched.write_all(b"head").await.unwrap();
+        let flush = pin!(watched.flush()).poll(&mut Context::from_waker(std::task::Waker::noop()));
+        assert!(flush.is_pending());
+        watched.write_all(b"body").await.unwrap();
+        assert_eq!(watched.stream.buffer(), b"headbody");
+        watched.flush().await.unwrap();
+        assert_eq!(&other.read_u64().await.unwrap().to_be_bytes(), b"headbody");
     }
 
     #[tokio::test]
