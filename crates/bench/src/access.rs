@@ -239,5 +239,8 @@ pub(crate) fn http_client(
             vec![CertificateDer::from_pem_file(file("pem"))?],
             PrivateKeyDer::from_pem_file(file("key"))?,
         )?;
-    Ok(banyan_io::https::client(tls).build()?)
+    // Nodes close connections after 30 idle seconds. Unlike a browser, this client never resends.
+    let idle_max = Duration::from_secs(25);
+    let client = banyan_io::https::client(tls).pool_idle_timeout(idle_max);
+    Ok(client.build()?)
 }
