@@ -28,7 +28,9 @@ mkdir -p "$shipped"
 cp -pf "$target"/release/{banyan,banyan-abis,banyan-bench} "$shipped"
 
 # The benchmarks kill their nodes, so the counters are kept in mapped files (%c below).
-build_server counting -Cprofile-generate -Cllvm-args=-runtime-counter-relocation -Cllvm-args=-disable-vp
+# With counters rustc does not discard unused sections, but our RocksDB links only that way.
+build_server counting -Cprofile-generate -Cllvm-args=-runtime-counter-relocation -Cllvm-args=-disable-vp \
+  -Clink-arg=-Wl,--gc-sections
 counting=$work/counting/$host/shipped/banyand
 [ "$counting" -nt "$shipped/banyand" ] || exit 0
 
@@ -40,8 +42,8 @@ train() {
 }
 train peers --systems banyan --alternations 1 --seconds 3 --persons 2000 \
   --only registry_writes_256,registry_stream_writes,registry_write_1,local_read_64,local_stream_read
-train day --persons 50000 --only rate,costs,look-ups --rate 100 --window 5
-train ward --persons 300 --rounds 1 --seed 99
+train day --persons 50000 --only rate,look-ups --rate 300 --window 10
+train ward --persons 1000 --rounds 1 --seed 99
 "$profdata" merge -o "$work/training/counts.profdata" "$work"/training/*.profraw
 
 # What the training did not reach, such as a restore, must not be optimised for size.
