@@ -182,6 +182,8 @@ features! {
     WardsCountApart: RELEASE_0_5, Migration;
     /// A household number also leads to a head under its ward's other codes.
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
+    /// Only the street address decides between heads with one name and household number.
+    NamesakeHeads: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -255,3 +255,71 @@ fn the_households_of_two_former_wards_stay_apart() {
     assert_joined(&registry, [2, 3]);
     assert!(!has_finding(&registry, 2, FindingCode::TwoHeads));
 }
+
+#[test]
+fn another_street_is_queried_across_a_merger_as_under_one_code() {
+    let child = child_at("16663/Xóm Chùa", AFTER_MERGER);
+    for ward in ["16663", "16666"] {
+        let head = head_at(&format!("{ward}/Xóm Lẻ"), BEFORE_MERGER, 1960);
+        for (forms, member) in [([&head, &child], 2), ([&child, &head], 1)] {
+            let mut registry = merged_wards();
+            for form in forms {
+                registry.step(form, "accepted");
+            }
+            assert_joined(&registry, [1, 2]);
+            assert!(is_queried(&registry, member), "{ward} {member}");
+        }
+    }
+}
+
+fn is_queried(registry: &Registry, id: u64) -> bool {
+    has_finding(registry, id, FindingCode::HouseholdAddressDiffers)
+}
+
+/// Two heads with one name and number, and a child whose form names that name.
+fn namesake_heads(number: &str, streets: [&str; 3]) -> [String; 3] {
+    let [first, second, child] = streets.map(|street| format!("16663{street}"));
+    [
+        head_at(&first, BEFORE_MERGER, 1950),
+        head_at(&second, BEFORE_MERGER, 1960),
+        child_at(&child, BEFORE_MERGER),
+    ]
+    .map(|form| form.replace("7777", number))
+}
+
+fn entered<'a>(forms: impl IntoIterator<Item = &'a String>) -> Registry {
+    let mut registry = Registry::default();
+    for form in forms {
+        registry.step(form, "accepted");
+    }
+    registry
+}
+
+#[test]
+fn only_a_street_decides_between_namesake_heads() {
+    for number in ["2", "7777"] {
+        let [first, second, child] = namesake_heads(number, ["/Xóm 1", "/Xóm 2", ""]);
+        let mut registry = entered([&first, &second, &child]);
+        let waiting = registry.record(3);
+        assert!(waiting.residence.is_none() && waiting.links.is_empty());
+        assert!(is_queried(&registry, 3));
+        assert_eq!(has_drifted(&registry.view, &waiting), Ok(false));
+        let street = "CorrectPerson; pin: #3; lives-at: 40/412/16663/Xóm 2";
+        registry.step(street, "accepted");
+        assert_joined(&registry, [2, 3]);
+        assert!(!is_queried(&registry, 3));
+
+        assert!(is_queried(&entered([&child, &first, &second]), 1));
+
+        let registry = entered(&namesake_heads(number, ["/Xóm 1", "/Xóm 2", "/Xóm 2"]));
+        assert_joined(&registry, [2, 3]);
+        assert!(!is_queried(&registry, 3));
+    }
+}
+
+#[test]
+fn a_head_who_is_entered_twice_keeps_the_members() {
+    let registry = entered(&namesake_heads("2", ["/Xóm 1", "/Xóm 1", ""]));
+    assert_joined(&registry, [1, 3]);
+    assert!(has_finding(&registry, 2, FindingCode::TwoHeads));
+}

@@ -73,6 +73,12 @@ impl Family<'_> {
                 self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
             }
             (None, Some(stated)) if let Some(head) = stated.head() => self.join_head(at, head)?,
+            (Some(Residence::Registered { .. }), Some(stated))
+                if let Some(named) = stated.head()
+                    && self.fits_two_households(at, named)? =>
+            {
+                self.flag(at, FindingCode::HouseholdAddressDiffers, HEAD);
+            }
             _ if self.headed_by(at)?.is_some() && self.has_rival(at)? => {
                 self.flag(at, FindingCode::TwoHeads, "household");
             }
@@ -206,6 +212,29 @@ impl Family<'_> {
                 .any(|it| lives(it) && !is_member(it)))
     }
 
+    /// Whether only a street address, which a form lacks, tells apart the heads that it describes.
+    /// Two records at one address are rivals for one household, and are flagged themselves.
+    fn fits_two_households(&mut self, at: At, named: &RelatedPerson) -> Result<bool, ViewFault> {
+        let data = Arc::clone(&self.after(at).data);
+        if !self.work.has(Feature::NamesakeHeads)
+            || named.pin.is_some()
+            || data.permanent_residence.detail.is_some()
+        {
+            return Ok(false);
+        }
+        let mut homes: Vec<&Place> = Vec::new();
+        for head in self.heads_by_number(at, &data)?.found {
+            let home = &self.after(head).data.permanent_residence;
+            if self.describes(named, head)? {
+                if homes.iter().any(|other| !streets_agree(home, other)) {
+                    return Ok(true);
+                }
+                homes.push(home);
+            }
+        }
+        Ok(false)
+    }
+
     /// A form with a household number, as it would read under each other code of its ward.
     pub(super) fn under_other_wards(&self, data: &PersonData) -> Vec<PersonData> {
         if !self.work.has(Feature::HouseholdsAcrossReforms) || Term::of_heads(data).is_none() {
@@ -220,7 +249,7 @@ impl Family<'_> {
         codes.into_iter().map(recoded).collect()
     }
 
-    /// The heads under the other codes of a form's ward who fit its number, name and street.
+    /// The heads under the other codes of a form's ward who fit its number and name.
     fn heads_across_reforms(
         &mut self,
         at: At,
@@ -238,7 +267,6 @@ impl Family<'_> {
                 let theirs = &self.after(head).data.permanent_residence;
                 if !found.contains(&head)
                     && self.is_same_commune(&data.permanent_residence, theirs)
-                    && streets_agree(&data.permanent_residence, theirs)
                     && self.describes(named, head)?
                     && (self.ward_covers(at, head)? || self.ward_covers(head, at)?)
                 {
@@ -273,22 +301,30 @@ impl Family<'_> {
         if self.work.has(Feature::DerivedFamily) && named.pin.is_none() {
             self.prefer_known_head(at, &mut heads.found)?;
         }
+        if self.fits_two_households(at, named)? {
+            self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
+            return Ok(None);
+        }
+        let agrees = |family: &Self, head: At| {
+            let theirs = &family.after(head).data.permanent_residence;
+            streets_agree(&data.permanent_residence, theirs)
+        };
         let mut head = None;
         for candidate in heads.found.iter().copied() {
-            if head.is_none() && self.describes(named, candidate)? {
+            let is_better =
+                head.is_none() || self.work.has(Feature::NamesakeHeads) && agrees(self, candidate);
+            if is_better && self.describes(named, candidate)? {
+                if agrees(self, candidate) {
+                    return Ok(Some(candidate));
+                }
                 head = Some(candidate);
             }
         }
-        let agrees = |it: At| {
-            streets_agree(
-                &data.permanent_residence,
-                &self.after(it).data.permanent_residence,
-            )
-        };
-        if head.is_some_and(agrees) {
-            return Ok(head);
+        let mut across = self.heads_across_reforms(at, named)?;
+        // A head at another street address is the last resort, as under the form's own code.
+        if head.is_some() || across.found.iter().any(|it| agrees(self, *it)) {
+            across.found.retain(|it| agrees(self, *it));
         }
-        let across = self.heads_across_reforms(at, named)?;
         if let [only] = across.found[..] {
             return Ok(Some(only));
         }
