@@ -37,6 +37,8 @@ pub struct Entered {
     pub remarriages: Vec<Remarriage>,
     /// The household's number if the data cannot show it: there is no head, or no form.
     pub household_number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
+    /// The fields whose values came from an import's flag, a list's heading or a default.
+    pub assumed: Vec<PersonField>,
     /// This version only follows a change to another record, or an upgrade.
     pub is_derived: bool,
 }

@@ -18,6 +18,7 @@ pub use readers::lists::{
     RowTerms, RowVerdict, correction_key,
 };
 pub use state::past::Past;
+pub use state::reading::certainty::{Certainty, Inference, inferred};
 pub use state::reading::{
     Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
 };

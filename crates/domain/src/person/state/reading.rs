@@ -3,6 +3,7 @@
 //! Apply stores what follows from commands. What depends on the day, or on a record that has no
 //! link to this one, is worked out here. Readers only select and format it.
 
+pub(crate) mod certainty;
 pub(crate) mod guardianship;
 mod marriage;
 
@@ -28,6 +29,7 @@ pub struct Reading {
     /// What left the person unmarried, if that is known.
     pub marriage_end: Option<LinkEnd>,
     later_stay: Option<TemporaryStay>,
+    inferred: Vec<(PersonField, certainty::Inference)>,
 }
 
 /// A reason not to rely on a field.
@@ -96,6 +98,7 @@ pub fn read(
         relatives: resolve_relatives(view, &mut record, is_newest)?,
         marriage_end: marriage::end(view, stored)?,
         later_stay: other_stay.filter(|it| !it.is_over(day)),
+        inferred: certainty::inferred(view, stored)?,
         record,
         doubts,
     })
