@@ -234,6 +234,9 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
         let kept = match finding.code.as_str() {
             "PIN_MISSING" | "PERSON_UNIDENTIFIED" | "RECORD_VOIDED" => "",
             "EVENTS_TO_ASSIGN" => ": check whose the entries since the merge are",
+            "REVERSAL_TO_CHECK" => {
+                ": later events may have depended on this one; each record to check has a task"
+            }
             "TOO_MANY_CANDIDATES" => ": check for a missed duplicate, relative or household",
             "MERGE_CONFLICT" => ": the two records differ",
             _ => ": kept as written",

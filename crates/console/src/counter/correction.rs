@@ -234,6 +234,7 @@ fn due_review(subject: &v1::PersonVersion) -> Option<&'static str> {
     death
         .or(has(FindingCode::CardStaysRevoked).then_some("civil.card_told"))
         .or(has(FindingCode::EventsToAssign).then_some("mistake.assigned"))
+        .or(has(FindingCode::ReversalToCheck).then_some("mistake.reversal_checked"))
         .or(has(FindingCode::TooManyCandidates).then_some("civil.matches_checked"))
 }
 

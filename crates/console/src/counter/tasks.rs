@@ -196,7 +196,7 @@ fn actions(
             vec![tab("civil.mark_told", "correct?change.reviewed=on")]
         }
         Some(TaskKind::RevertRequested) => super::reversal::answers(subject),
-        Some(TaskKind::EventsToAssign) => vec![
+        Some(TaskKind::EventsToAssign | TaskKind::ReversalToCheck) => vec![
             tab("counter.history", "history"),
             tab("mistake.mark_checked", "correct?change.reviewed=on"),
         ],

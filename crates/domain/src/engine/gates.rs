@@ -184,6 +184,8 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// A reversal reopens what its event closed, and flags the records that it may not restore.
+    CheckedReversals: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -5,6 +5,7 @@
 pub(crate) mod level_1;
 pub(crate) mod level_2;
 pub(crate) mod level_3;
+pub(crate) mod level_4;
 pub(crate) mod migration;
 
 pub use crate::engine::features::UPGRADE_PRINCIPAL;

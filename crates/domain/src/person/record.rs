@@ -54,6 +54,7 @@ impl Finding {
                 FindingCode::VoidRequested
                     | FindingCode::RecordVoided
                     | FindingCode::EventsToAssign
+                    | FindingCode::ReversalToCheck
                     | FindingCode::TooManyCandidates
             )
     }

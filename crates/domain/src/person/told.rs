@@ -15,6 +15,11 @@ pub(crate) fn told_by_name(command: CommandName, version: &PersonVersion) -> Vec
             findings.retain(|finding| finding.field.starts_with("death"));
             findings
         }
+        CommandName::RevertEvent | CommandName::RequestRevert | CommandName::WithdrawRevert => {
+            let mut findings = version.findings.clone();
+            findings.retain(|finding| finding.code == FindingCode::ReversalToCheck);
+            findings
+        }
         _ if command.is_of_residence() => {
             let about = |finding: &&Finding| {
                 let item = finding.field.split('.').next().unwrap_or_default();

@@ -279,6 +279,8 @@ impl PersonVersion {
                 .then_some(TaskKind::EventsToAssign),
             self.has_finding(FindingCode::TooManyCandidates)
                 .then_some(TaskKind::TooManyCandidates),
+            self.has_finding(FindingCode::ReversalToCheck)
+                .then_some(TaskKind::ReversalToCheck),
         ];
         let reviews = reviews.into_iter().flatten().map(|kind| Task {
             locality: home,

@@ -380,6 +380,8 @@ coded! {
         RevertRequested = 21 "REVERT_REQUESTED",
         /// A search reached its limit: the home office is to check for what it may have missed.
         TooManyCandidates = 22 "TOO_MANY_CANDIDATES",
+        /// An event was taken back after later ones: the home office is to check the record.
+        ReversalToCheck = 23 "REVERSAL_TO_CHECK",
     }
 }
 

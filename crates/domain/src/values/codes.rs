@@ -217,6 +217,8 @@ coded! {
         TooManyCandidates = 39 "TOO_MANY_CANDIDATES",
         /// Entries that were made while two records were merged may belong to the other person.
         EventsToAssign = 50 "EVENTS_TO_ASSIGN",
+        /// An event was taken back, and the record may differ from a history without it.
+        ReversalToCheck = 51 "REVERSAL_TO_CHECK",
     }
 }
 

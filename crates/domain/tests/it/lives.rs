@@ -13,6 +13,7 @@ mod feeds;
 mod past;
 mod reversals;
 mod town;
+mod twins;
 mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,12 +28,15 @@ use banyan_domain::{CalendarDate, CommandName, PersonId, PersonVersion, Rejectio
 use self::counts::{Counts, forbids_arrival};
 use self::entries::{Entries, facts};
 use self::events::{Events, Step, fields, reversal};
+use self::reversals::Endings;
 use self::town::Town;
+use self::twins::Applied;
 use crate::story::Registry;
 use crate::words::Given;
 
 const STEPS: usize = 100;
 const LEVEL_3: &str = "given: feature level 3";
+const LEVEL_4: &str = "given: feature level 4";
 const UPGRADE: &str = "given: an upgrade";
 
 /// The commands that are no events in a life: settings, accounts, paperwork and the matcher's
@@ -73,6 +77,8 @@ enum Rules {
     Amended,
     /// Like `Upgraded`, with amendments after the upgrade.
     UpgradedAndAmended,
+    /// Like `Amended`, under the rules of release 0.4.0.
+    AmendedAtLevel4,
 }
 
 impl Rules {
@@ -126,8 +132,8 @@ struct History {
     /// Every block that was sent, including reversals.
     blocks: Vec<String>,
     accepted: BTreeSet<CommandName>,
-    /// The blocks that took effect, each with its log index.
-    applied: Vec<(u64, String)>,
+    applied: Vec<Applied>,
+    endings: Endings,
     is_replay: bool,
     checks_from: usize,
     amends: bool,
@@ -152,6 +158,8 @@ impl History {
         };
         if rules == Rules::Level3 || rules.upgrades() {
             history.send(LEVEL_3).unwrap();
+        } else if rules == Rules::AmendedAtLevel4 {
+            history.send(LEVEL_4).unwrap();
         }
         history.verdict.applies = !rules.upgrades();
         steps.into_iter().for_each(|step| history.take(step));
@@ -244,20 +252,26 @@ impl History {
     fn send(&mut self, block: &str) -> Result<(), Rejection> {
         self.blocks.push(block.to_owned());
         let fields = fields(block);
-        let command = if [LEVEL_3, UPGRADE].contains(&block) {
-            self.verdict.applies = block == UPGRADE;
+        let mut amends = None;
+        let command = if [LEVEL_3, LEVEL_4, UPGRADE].contains(&block) {
+            self.verdict.applies = block != LEVEL_3;
             self.registry.tell(&fields);
             None
         } else {
             let (time, envelope) = self.registry.next(&Given(&fields));
+            amends = self.amended(&Given(&fields), &envelope.command);
             let outcome = self.registry.decide(time, &envelope).outcome;
             outcome
                 .result
                 .inspect_err(|it| self.check_advice(it, block))?;
-            self.applied
-                .push((outcome.position.index, block.to_owned()));
             Some(envelope.command)
         };
+        self.applied.push(Applied {
+            index: self.registry.index(),
+            block: block.to_owned(),
+            amends,
+        });
+        let is_reversal = command.as_ref().is_some_and(reversals::takes_back);
         let (view, verdict) = (&self.registry.view, &mut self.verdict);
         let (town, arrivals) = (self.town.refreshed(view), self.counts.arrivals());
         let today = CalendarDate::in_viet_nam(view.counters().unwrap().last_time);
@@ -291,7 +305,10 @@ impl History {
                 verdict.law(law, self.counts.arrivals() <= arrivals);
             }
         }
-        self.town = town;
+        let before = std::mem::replace(&mut self.town, town);
+        if let Some(index) = amends.filter(|_| is_reversal) {
+            self.check_reversal(index, &before);
+        }
         Ok(())
     }
 
@@ -408,6 +425,24 @@ fn random_histories_break_no_law() {
         failures.is_empty(),
         "of {count} histories, so many broke each law:\n{summary}"
     );
+}
+
+/// Prints how the late reversals of the same seeds end under both rules.
+#[test]
+#[ignore = "slow"]
+fn later_events_make_no_reversal_silently_inexact() {
+    let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 30));
+    let [old, new] = thread::scope(|scope| {
+        let run = |rules| {
+            let histories = (first..first + count).map(|seed| History::random(rules, seed));
+            histories.fold(Endings::default(), |sum, it| sum.plus(&it.endings))
+        };
+        [Rules::AmendedAtLevel4, Rules::Amended]
+            .map(|rules| scope.spawn(move || run(rules)))
+            .map(|worker| worker.join().unwrap())
+    });
+    println!("level 4: {old:?}\nlatest: {new:?}");
+    assert!(old.inexact > 0 && new.inexact == 0);
 }
 
 #[test]

@@ -172,6 +172,21 @@ impl Registry {
         (time, self.envelope(given, time))
     }
 
+    /// Makes `index` the position of the next block.
+    pub(crate) const fn skip_to(&mut self, index: u64) {
+        self.blocks = index.saturating_sub(1);
+    }
+
+    /// The position of the latest block.
+    pub(crate) const fn index(&self) -> u64 {
+        self.blocks
+    }
+
+    /// The record that a block is about.
+    pub(crate) fn subject(&self, given: &Given<'_>) -> Option<PersonId> {
+        self.known(&self.whose(given)).map(|it| it.person)
+    }
+
     /// Applies a command and describes its effects.
     pub(crate) fn run(&mut self, time: Timestamp, envelope: &Envelope) -> String {
         let transition = self.decide(time, envelope);

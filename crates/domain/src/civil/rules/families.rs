@@ -13,11 +13,13 @@ mod lifted;
 mod marriages;
 mod members;
 mod nationality;
+mod neighbours;
 mod parents;
 
 pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
 pub(crate) use nationality::lacks_nationality;
+pub(crate) use neighbours::neighbours;
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::work::Work;
 use super::writes::Writes;
+use crate::mistakes::rules::reversal;
 use crate::person::rules::findings;
 use crate::residence::rules::households::Households;
 use crate::{
@@ -33,7 +34,7 @@ pub(crate) struct Change {
     /// The number of new short stays.
     stays: u64,
     /// The event that this change takes back or gives another date.
-    pub(crate) amends: Option<Box<crate::mistakes::rules::reversal::Amends>>,
+    pub(crate) amends: Option<Box<reversal::Amends>>,
     /// The data of `records` holds entered values instead of derived ones.
     pub(crate) is_opened: bool,
     /// The counters after a command of several steps, whose complete mutations are in `first`.
@@ -155,7 +156,8 @@ impl Change {
             *counters = **after;
             return Ok((accepted.clone(), self.first));
         }
-        crate::mistakes::rules::reversal::mark(work, &mut self)?;
+        reversal::exactness::check(work, &mut self)?;
+        reversal::mark(work, &mut self)?;
         let mut writes = Writes::default();
         writes.mutations = self.first;
         let mut accepted = self.accepted;

@@ -7,6 +7,7 @@
 mod authority;
 mod death;
 mod event;
+pub(crate) mod exactness;
 mod fields;
 mod links;
 mod parting;
@@ -203,7 +204,9 @@ fn amend(work: &Work<'_>, event: Event, date: Option<DeathDate>) -> Result<Chang
         event.own().try_for_each(|it| blocked_by(it.closed_by()))?;
     }
     let Some(date) = date else {
-        if !matches!(effect, EventEffect::Void | EventEffect::Death) {
+        if !matches!(effect, EventEffect::Void | EventEffect::Death)
+            && !work.has(Feature::CheckedReversals)
+        {
             event
                 .own()
                 .try_for_each(|it| blocked_by(it.hindered_merge(work)?))?;

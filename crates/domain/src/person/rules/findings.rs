@@ -65,9 +65,10 @@ pub(crate) fn of(
             FindingCode::TooManyCandidates,
         ];
         findings.retain(|finding| !reviewed.contains(&finding.code));
-        // An unrelated correction says nothing about whose the events are.
+        // An unrelated correction says nothing about the history.
         if before.is_some_and(|it| it.data == version.data) && version.since.is_none() {
-            findings.retain(|it| it.code != FindingCode::EventsToAssign);
+            let of_history = [FindingCode::EventsToAssign, FindingCode::ReversalToCheck];
+            findings.retain(|it| !of_history.contains(&it.code));
             // A review closes the task even if the limit is still reached.
             limits.clear();
         }
@@ -238,7 +239,7 @@ pub(crate) fn told_to(command: &Command, version: &PersonVersion) -> Vec<Finding
                 )
                 .collect()
         }
-        Command::VoidRecord(_) | Command::RevertEvent(_) => Vec::new(),
+        Command::VoidRecord(_) => Vec::new(),
         _ => told_by_name(command.name(), version),
     }
 }

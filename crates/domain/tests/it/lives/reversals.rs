@@ -6,16 +6,47 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::person::Past;
 use banyan_domain::statistics::{Cell, Census, Scope};
 use banyan_domain::{
-    CalendarDate, CommandName, EntryRef, FeatureLevel, Rejection, Reversal, RevertRule, Timestamp,
+    CalendarDate, Command, CommandName, EntryRef, FeatureLevel, PersonId, Rejection, Reversal,
+    RevertRule, RevertStep, Task, TaskKind, Timestamp, View as _,
 };
 
 use super::History;
 use super::entries::facts;
 use super::events::{Step, by_two, fields};
 use super::town::Town;
+use super::twins::{Side, origin, without};
 use crate::story::{Registry, standing};
 use crate::told::told_place;
 use crate::words::{Given, labelled};
+
+/// How the reversals ended that followed other events.
+#[derive(Debug, Default)]
+pub(super) struct Endings {
+    exact: usize,
+    /// Those that gave a task.
+    flagged: usize,
+    refused: usize,
+    /// Those that left a record wrong and without a task.
+    pub(super) inexact: usize,
+    /// The new tasks.
+    tasks: usize,
+}
+
+impl Endings {
+    pub(super) const fn plus(&self, other: &Self) -> Self {
+        Self {
+            exact: self.exact + other.exact,
+            flagged: self.flagged + other.flagged,
+            refused: self.refused + other.refused,
+            inexact: self.inexact + other.inexact,
+            tasks: self.tasks + other.tasks,
+        }
+    }
+}
+
+pub(super) fn takes_back(command: &Command) -> bool {
+    matches!(command, Command::RevertEvent(it) if it.step == RevertStep::Revert && it.date.is_none())
+}
 
 fn accepts(registry: &mut Registry, block: &str) -> bool {
     let fields = fields(block);
@@ -139,7 +170,7 @@ impl History {
         };
         let command = labelled(CommandName::ALL, CommandName::label, name);
         if command == CommandName::RevertEvent && given.get("on").is_none() {
-            self.revert_late(step, pin);
+            self.revert_late(step);
             return true;
         }
         if !step.mistaken
@@ -199,63 +230,62 @@ impl History {
         true
     }
 
-    /// Compares the history with one that never had the event that `step` takes back.
-    fn revert_late(&mut self, step: &Step, pin: &str) {
-        if step.blocks.iter().any(|it| self.send(it).is_err()) {
+    /// The origin of the event that a command amends, or asks to.
+    pub(super) fn amended(&self, given: &Given<'_>, command: &Command) -> Option<u64> {
+        let Command::RevertEvent(amendment) = command else {
+            return None;
+        };
+        let (view, person) = (&self.registry.view, self.registry.subject(given)?);
+        let event = view.version_at(person, amendment.event).unwrap()?;
+        Some(origin(view, &event))
+    }
+
+    /// Compares the history with one that never had the event at `index`.
+    pub(super) fn check_reversal(&mut self, index: u64, before: &Town) {
+        if self.verdict.step < self.checks_from {
             return;
         }
-        let Some(person) = self.town.holder(banyan_domain::Pin::parse(pin).unwrap()) else {
-            return;
+        let twin = without(&self.applied, index);
+        let differences =
+            Side::of(&self.registry.view).unflagged_differences(&Side::of(&twin.view));
+        let is_new = |it: &&(Task, PersonId)| {
+            it.0.kind == TaskKind::ReversalToCheck && !before.tasks.contains(it)
         };
-        let Some(amends) = person.revision.amends else {
-            return;
-        };
-        let event = &self
-            .registry
-            .view
-            .history(person.person)
-            .nth(amends.event.0 as usize - 1)
-            .unwrap()
-            .provenance;
-        let (earlier, later) = self.applied.split_at(
-            self.applied
-                .partition_point(|it| it.0 < event.position.index),
+        let tasks = self.town.tasks.iter().filter(is_new).count();
+        let mut later = self.applied.iter().filter(|it| it.index > index);
+        if later.any(|it| it.amends != Some(index)) {
+            let subject = self
+                .registry
+                .subject(&Given(&fields(self.blocks.last().unwrap())));
+            let is_flagged = self.town.tasks.iter().any(|(task, whose)| {
+                task.kind == TaskKind::ReversalToCheck && Some(*whose) == subject
+            });
+            *match (differences.is_empty(), is_flagged) {
+                (false, _) => &mut self.endings.inexact,
+                (true, true) => &mut self.endings.flagged,
+                (true, false) => &mut self.endings.exact,
+            } += 1;
+            self.endings.tasks += tasks;
+        }
+        let entry = self.applied.iter().find(|it| it.index == index).unwrap();
+        let name = fields(&entry.block)[0].1;
+        self.verdict.subject(differences.join("; "));
+        self.verdict.law(
+            &format!("reverting {name} leaves each record as without it, or with a task"),
+            differences.is_empty(),
         );
-        // These enter one event in several steps, or refer to what the mistake left.
-        let entered = fields(&later[0].1);
-        let name = ["name", "father", "mother"]
-            .into_iter()
-            .find_map(|it| Given(&entered).get(it).map(str::to_owned));
-        let words = [
-            "PartRecords",
-            "Void",
-            "Move",
-            "ANNULLED",
-            &format!("event: {}", event.command),
-        ];
-        let later = &later[..later.len() - step.blocks.len()];
-        if self.verdict.step < self.checks_from
-            || self.blocks[0] == super::LEVEL_3
-            || self.town.wards_merged
-            || later
-                .iter()
-                .any(|it| words.iter().any(|word| it.1.contains(word)))
-            || name.is_some_and(|name| later[1..].iter().any(|it| it.1.contains(&name)))
-        {
-            return;
-        }
-        let mut without = Registry::default();
-        if earlier
-            .iter()
-            .chain(&later[1..])
-            .all(|it| accepts(&mut without, &it.1))
-        {
-            let law = format!("reverting {} later equals never entering it", event.command);
-            self.verdict.same(
-                &law,
-                &facts(&Town::default().refreshed(&without.view)),
-                &facts(&self.town),
-            );
-        }
+    }
+
+    /// Takes back an earlier event, and counts a refusal because of a later one.
+    fn revert_late(&mut self, step: &Step) {
+        let refusal = step.blocks.iter().find_map(|it| self.send(it).err());
+        let is_blocked = matches!(
+            refusal,
+            Some(Rejection::RevertRefused {
+                rule: RevertRule::HasDependent | RevertRule::HasFinalDependent,
+                ..
+            })
+        );
+        self.endings.refused += usize::from(is_blocked);
     }
 }

@@ -15,12 +15,11 @@ use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
 use crate::indexes::Term;
 use crate::legacy::migration::Repair;
-use crate::mistakes::revision::Standing;
 use crate::person::state::pins;
 use crate::{
     CalendarDate, Command, CommandName, DeathDate, EventKind, Link, LinkEnd, LinkEnding,
-    PersonData, PersonId, PersonName, PersonVersion, Place, Rejection, RelatedPerson,
-    RelationshipRole as Role, ViewFault,
+    PersonData, PersonId, PersonVersion, Place, Rejection, RelatedPerson, RelationshipRole as Role,
+    ViewFault,
 };
 
 /// How often one record is derived at most. A repeat follows only a change to a marriage.
@@ -453,29 +452,6 @@ impl Family<'_> {
             }
         }
         self.present(field(&self.after(at).data), other)
-    }
-
-    /// Returns the name that a relative took between the end of their link, which is taken back,
-    /// and the record of the person's death.
-    fn missed_name(&self, at: At, other: At) -> Result<Option<PersonName>, ViewFault> {
-        let is_reopened = at.max(other) < 2
-            && [CommandName::EndMarriage, CommandName::EndGuardianship]
-                .into_iter()
-                .any(|it| self.change.reverts(it));
-        let amends = self.change.amends.as_ref().filter(|_| is_reopened);
-        let Some((amends, death)) = amends.zip(self.after(at).death_recorded) else {
-            return Ok(None);
-        };
-        let index = |it: &PersonVersion| it.provenance.position.index;
-        let apart =
-            index(&amends.event)..index(&self.work.version_at(self.after(at).person, death)?);
-        let versions = self.work.history(self.after(other).person)?;
-        let renamed = versions.windows(2).find(|it| {
-            it[0].data.name != it[1].data.name
-                && apart.contains(&index(&it[0]))
-                && Standing::of(&it[0], &versions) != Standing::Reverted
-        });
-        Ok(renamed.map(|it| it[0].data.name.clone()))
     }
 
     /// Whether forms may add a link between the two.

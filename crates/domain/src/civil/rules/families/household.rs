@@ -129,7 +129,7 @@ impl Family<'_> {
     }
 
     /// The records that have claimed to head a household with a form's ward and number.
-    fn stored_heads(&self, data: &PersonData) -> Result<Vec<PersonId>, ViewFault> {
+    pub(crate) fn stored_heads(&self, data: &PersonData) -> Result<Vec<PersonId>, ViewFault> {
         self.find(&self.searches_for_heads(data, Streets::All))
     }
 
@@ -392,49 +392,6 @@ impl Family<'_> {
         Ok(())
     }
 
-    /// Returns the household that a form would have joined but for a move that is being taken back,
-    /// if its head has moved out since.
-    fn missed_household(
-        &mut self,
-        at: At,
-        named: &RelatedPerson,
-    ) -> Result<Option<HouseholdId>, ViewFault> {
-        let reverted = self.change.amends.as_ref().filter(|it| {
-            at < self.given && it.date.is_none() && it.event.provenance.command.is_of_residence()
-        });
-        let Some(since) = reverted.map(|it| it.event.provenance.position.index) else {
-            return Ok(None);
-        };
-        let data = Arc::clone(&self.after(at).data);
-        let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
-        let heads = match named.pin {
-            Some(pin) => Vec::from_iter(self.holder(pin)?),
-            None => self.stored_heads(&data)?,
-        };
-        for person in heads {
-            let versions = self.work.history(person)?;
-            let left = versions.windows(2).find(|it| {
-                it[0].provenance.position.index > since
-                    && it[0].official_residence().is_some()
-                    && it[1].has_residence_from_form()
-                    && Term::of_heads(&it[1].data) == term
-            });
-            let Some(id) = left.and_then(|it| it[1].household()) else {
-                continue;
-            };
-            let (head, now) = (self.stage(person)?, self.work.household(id)?);
-            if now.former_head == Some(person)
-                && self.describes(named, head)?
-                && self.is_same_commune(place, &now.place)
-                && streets_agree(place, &now.place)
-                && self.has_room(id)?
-            {
-                return Ok(Some(id));
-            }
-        }
-        Ok(None)
-    }
-
     /// Of several heads with one name and number, puts the one first whom the form has matched
     /// before, even if that one's address has been corrected since.
     fn prefer_known_head(&mut self, at: At, heads: &mut Vec<At>) -> Result<(), ViewFault> {
@@ -575,7 +532,7 @@ impl Family<'_> {
         Ok(())
     }
 
-    fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
+    pub(crate) fn has_room(&mut self, household: HouseholdId) -> Result<bool, ViewFault> {
         let household = self.change.households.of(self.work, household)?;
         if self.work.has(Feature::DerivedFamily) {
             // A form does not take the place of a member whose death may be annulled.
@@ -650,14 +607,7 @@ impl Family<'_> {
             return Ok(());
         };
         if !before.has_residence_from_form() {
-            // A merge could not unite two households while the head had wrongly moved out.
-            if self.change.amends.is_some() && after.has_residence_from_form() {
-                for closed in Vec::from_iter(after.closed_records().map(|it| it.person)) {
-                    let closed = self.stage(closed)?;
-                    self.unite(closed, at)?;
-                }
-            }
-            return Ok(());
+            return self.unite_missed(at);
         }
         let (before, event) = (before.clone(), *event);
         if after.is_voided() {
@@ -757,7 +707,7 @@ impl Family<'_> {
     }
 
     /// Moves the members of a closed head's household to the one that the kept record heads.
-    fn unite(&mut self, closed: At, kept: At) -> Result<(), ViewFault> {
+    pub(crate) fn unite(&mut self, closed: At, kept: At) -> Result<(), ViewFault> {
         let seated = self.after(closed).clone();
         let place = &self.after(kept).data.permanent_residence;
         if self.is_same_commune(place, &seated.data.permanent_residence)

@@ -134,24 +134,6 @@ impl Family<'_> {
         })
     }
 
-    /// Whether the marriage that is taken back and both forms were entered before `rival`. Without
-    /// the mistake, the forms would have been linked by then.
-    fn forms_precede(&self, at: At, other: At, rival: &Link) -> Result<bool, ViewFault> {
-        let applies = self.change.reverts(CommandName::RegisterMarriage)
-            && at.min(other) < 2
-            && !rival.from_forms;
-        let Some(amends) = self.change.amends.as_ref().filter(|_| applies) else {
-            return Ok(false);
-        };
-        let index = |at: At, number| {
-            let version = self.work.view.version_at(self.after(at).person, number);
-            version.map(|it| it.map_or(u64::MAX, |it| it.provenance.position.index))
-        };
-        let stated =
-            index(at, self.marriage_stated(at))?.max(index(other, self.marriage_stated(other))?);
-        Ok(stated.max(amends.event.provenance.position.index) < index(at, rival.recorded)?)
-    }
-
     /// Whether a person's other marriages leave room for one from forms. Without a PIN, the form
     /// may have meant any other spouse who was alive when it was entered.
     fn is_free(&self, at: At, other: At, claim: Claim, new: &Link) -> Result<bool, ViewFault> {
@@ -312,7 +294,7 @@ impl Family<'_> {
         lasts(person, &person.links[place])
     }
 
-    fn marriage_stated(&self, at: At) -> VersionNumber {
+    pub(crate) fn marriage_stated(&self, at: At) -> VersionNumber {
         let entered = self.after(at).entered.as_ref();
         entered
             .and_then(|it| it.marriage_stated)

@@ -86,6 +86,8 @@ pub(super) struct HouseholdPast {
     pub(super) later: Vec<(Rc<HouseholdVersion>, Rc<PersonVersion>)>,
     /// The heads' later appointments. One that repeats the list makes no version of the household.
     appointments: Vec<PersonVersion>,
+    /// Everybody who has been a member since just before the event.
+    pub(super) members: BTreeSet<PersonId>,
 }
 
 impl HouseholdPast {
@@ -99,6 +101,7 @@ impl HouseholdPast {
             made: None,
             later: Vec::new(),
             appointments: Vec::new(),
+            members: BTreeSet::new(),
         };
         let mut heads = BTreeSet::new();
         for number in (1..=work.household(id)?.version.get()).rev() {
@@ -106,6 +109,8 @@ impl HouseholdPast {
                 break;
             };
             heads.extend(version.head());
+            let members = version.members.iter();
+            past.members.extend(members.map(|member| member.person));
             let source = work.source_of(&version)?;
             if past.made.is_some()
                 || source.provenance.position.index < event.provenance.position.index

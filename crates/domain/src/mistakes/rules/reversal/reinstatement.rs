@@ -43,6 +43,7 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
                 | MissingAsBefore
                 | LinkedAfterDeath
                 | EventsToAssign
+                | ReversalToCheck
                 | TooManyCandidates
         )
     });

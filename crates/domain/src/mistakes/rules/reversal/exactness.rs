@@ -1,0 +1,283 @@
+//! Decides whether a reversal is exact, and gives a task to each record for which it may not be.
+//!
+//! A reversal is exact if no record that the event changed, and none that the rules read together
+//! with those, has changed since. Each record must then be as it was before the event, and that is
+//! checked. Otherwise later events were decided on wrong facts, and nothing here guesses how else
+//! they would have turned out.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::event::{HouseholdPast, is_part_of, standing};
+use crate::civil::entered::{Words, as_entered};
+use crate::civil::rules::families::{neighbours, opened};
+use crate::engine::gates::Feature;
+use crate::engine::rules::change::{Change, Staged};
+use crate::engine::rules::reads::History;
+use crate::engine::rules::work::Work;
+use crate::mistakes::revision::EventEffect;
+use crate::person::rules::findings;
+use crate::{
+    Command, CommandName, EventKind, FIELDS, Finding, FindingCode, Link, PersonData, PersonField,
+    PersonId, PersonVersion, ViewFault,
+};
+
+/// The fields on which no rule decides anything, except what a merge takes.
+const INERT: [PersonField; 7] = [
+    PersonField::NativePlace,
+    PersonField::Ethnicity,
+    PersonField::Religion,
+    PersonField::BloodGroup,
+    PersonField::OtherName,
+    PersonField::BirthPlace,
+    PersonField::Contact,
+];
+
+/// A record's history, divided at the event.
+struct Since {
+    versions: History,
+    /// How many versions follow the event.
+    later: usize,
+    /// The event made a version of the record.
+    is_party: bool,
+}
+
+impl Since {
+    /// `earlier` holds versions whose commands are known to precede the event. Any other command
+    /// in the event's log entry may have followed it.
+    fn read(
+        work: &Work<'_>,
+        person: PersonId,
+        event: &PersonVersion,
+        earlier: &[PersonVersion],
+    ) -> Result<Self, ViewFault> {
+        let versions = work.history(person)?;
+        let made = versions.iter().position(|it| is_part_of(it, event));
+        let follows = |version: &&PersonVersion| {
+            version.provenance.position.index >= event.provenance.position.index
+                && !earlier.iter().any(|other| is_part_of(version, other))
+        };
+        Ok(Self {
+            later: made.unwrap_or_else(|| versions.iter().take_while(follows).count()),
+            is_party: made.is_some(),
+            versions,
+        })
+    }
+
+    /// The record just after the event, unless it was registered later.
+    fn then(&self) -> Option<&PersonVersion> {
+        self.versions.get(self.later)
+    }
+
+    /// The record just before the event.
+    fn before(&self) -> Option<&PersonVersion> {
+        self.versions.get(self.later + usize::from(self.is_party))
+    }
+
+    /// The versions from [`Self::before`] on.
+    fn span(&self) -> impl Iterator<Item = &PersonVersion> {
+        let count = self.later + usize::from(self.is_party) + 1;
+        self.versions.iter().take(count)
+    }
+
+    /// The later events that still count.
+    fn events(&self) -> impl Iterator<Item = (&PersonVersion, EventEffect)> {
+        let then = self.then().map(|it| it.version);
+        standing(&self.versions).take_while(move |(made, _)| Some(made.version) > then)
+    }
+
+    /// Whether anything has happened to the record since that could have turned out otherwise.
+    fn is_touched(&self) -> bool {
+        let is_significant = |(made, effect): (&PersonVersion, EventEffect)| {
+            let previous = self.versions.iter().find(|it| it.version < made.version);
+            effect != EventEffect::Fields
+                || made.late_change.is_some()
+                || previous.is_some_and(|it| !have_same_data(&it.data, &made.data))
+        };
+        self.then().is_none_or(|then| {
+            !read_alike(then, &self.versions[0])
+                || has_merged_since(then, &self.versions[0])
+                || self.events().any(is_significant)
+        })
+    }
+}
+
+fn have_same_data(one: &PersonData, other: &PersonData) -> bool {
+    let mut fields = FIELDS.iter().map(|info| info.field);
+    fields.all(|field| INERT.contains(&field) || one.value(field) == other.value(field))
+}
+
+fn has_merged_since(then: &PersonVersion, now: &PersonVersion) -> bool {
+    let mut added = now.links.iter().skip(then.links.len());
+    added.any(|link| link.tie.is_of_records())
+}
+
+/// Whether two versions of a record say the same to the rules.
+fn read_alike(one: &PersonVersion, other: &PersonVersion) -> bool {
+    let links = |version: &PersonVersion| {
+        let valid = version.links.iter().filter(|link| !link.is_void());
+        let facts = |link: &Link| {
+            let end = link.ended.as_ref().map(|end| (end.how, end.date));
+            (link.tie, link.person, link.since, link.from_forms, end)
+        };
+        let mut links = Vec::from_iter(valid.map(facts));
+        links.sort_by_key(|&(tie, person, since, ..)| (tie, person, since));
+        links
+    };
+    let queries = |version: &PersonVersion| {
+        let findings = version.findings.iter().cloned();
+        BTreeSet::from_iter(findings.filter(|it| it.code.is_of_family()))
+    };
+    let are_entered = one.entered.is_some() && other.entered.is_some();
+    (one.pin, &one.death, one.residence, one.is_voided())
+        == (other.pin, &other.death, other.residence, other.is_voided())
+        && have_same_data(&one.data, &other.data)
+        && (!are_entered || have_same_data(&as_entered(one), &as_entered(other)))
+        && links(one) == links(other)
+        && queries(one) == queries(other)
+}
+
+/// Completes a derived change that takes an event back: reopens what the event closed, and flags
+/// the records that may differ from a history without the event.
+pub(crate) fn check(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFault> {
+    let is_checked = matches!(work.envelope.command, Command::RevertEvent(_))
+        && work.has(Feature::CheckedReversals);
+    let reverted = change.amends.as_ref().filter(|it| it.date.is_none());
+    let Some(event) = reverted.filter(|_| is_checked).map(|it| it.event.clone()) else {
+        return Ok(());
+    };
+    let records = around(work, &event, change)?;
+    for staged in &mut change.records {
+        if let Some(since) = records.get(&staged.after.person) {
+            reopen(work, since, staged);
+        }
+    }
+    let mut inexact = inexact(&records, &event, change);
+    if !inexact.is_empty() {
+        // The officer learns of the tasks from this record's finding.
+        inexact.insert(event.person);
+    }
+    inexact
+        .into_iter()
+        .try_for_each(|person| flag(work, change, person))
+}
+
+/// Returns the records that the event or its reversal changes, and their neighbours.
+fn around(
+    work: &Work<'_>,
+    event: &PersonVersion,
+    change: &Change,
+) -> Result<BTreeMap<PersonId, Since>, ViewFault> {
+    let result = |person| {
+        let mut results = change.records.iter().map(|staged| &staged.after);
+        results.find(|after| after.person == person)
+    };
+    let mut queue = Vec::from_iter(change.records.iter().rev().map(|it| it.after.person));
+    let (mut records, mut earlier, mut homes) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
+    while let Some(person) = queue.pop() {
+        if records.contains_key(&person) {
+            continue;
+        }
+        let since = Since::read(work, person, event, &earlier)?;
+        if since.is_party {
+            let older = since.versions[since.later + 1..].iter();
+            let position = event.provenance.position;
+            earlier.extend(
+                older
+                    .filter(|it| it.provenance.position == position)
+                    .cloned(),
+            );
+        }
+        if since.is_party || result(person).is_some() {
+            let versions = Vec::from_iter(since.span().chain(result(person)));
+            queue.extend(neighbours(work, &versions)?);
+            for home in versions.iter().filter_map(|it| it.household()) {
+                // A household that the reversal founds is not stored yet.
+                if home.get() < work.counters.next_household && homes.insert(home) {
+                    queue.extend(HouseholdPast::read(work, home, event)?.members);
+                }
+            }
+        }
+        records.insert(person, since);
+    }
+    Ok(records)
+}
+
+/// Returns the records that may differ from a history without the event.
+fn inexact(
+    records: &BTreeMap<PersonId, Since>,
+    event: &PersonVersion,
+    change: &Change,
+) -> BTreeSet<PersonId> {
+    let subject = &records[&event.person];
+    let is_inert = event.late_change.is_none()
+        && subject.before().is_some_and(|before| {
+            EventEffect::of(Some(before), event) == Some(EventEffect::Fields)
+                && read_alike(before, event)
+        });
+    if is_inert {
+        let has_merged = has_merged_since(event, &subject.versions[0]);
+        return BTreeSet::from_iter(has_merged.then_some(event.person));
+    }
+    let is_disturbed = records.values().any(Since::is_touched);
+    let is_inexact = |person: PersonId, since: &Since| {
+        let mut results = change.records.iter().map(|staged| &staged.after);
+        let result = results.find(|after| after.person == person);
+        let result = result.unwrap_or(&since.versions[0]);
+        since.is_touched()
+            || is_disturbed && since.is_party
+            || !since.before().is_some_and(|it| read_alike(it, result))
+    };
+    let inexact = records
+        .iter()
+        .filter(|(person, since)| is_inexact(**person, since));
+    inexact.map(|(person, _)| *person).collect()
+}
+
+/// Restores the findings that the event closed, unless a later correction would have closed them.
+fn reopen(work: &Work<'_>, since: &Since, staged: &mut Staged) {
+    let is_corrected = since.events().any(|(made, _)| {
+        let command = made.provenance.command;
+        matches!(
+            command,
+            CommandName::CorrectPerson | CommandName::ChangePerson
+        )
+    });
+    let Some((before, made)) = since.before().zip(since.then()).filter(|_| !is_corrected) else {
+        return;
+    };
+    let Staged {
+        before: current,
+        after,
+        event,
+    } = staged;
+    let open = findings::of(work, current.as_ref(), after, *event, Vec::new());
+    let closed = before.findings.iter().filter(|finding| {
+        !made.findings.contains(finding)
+            && !open.contains(finding)
+            && !finding.code.is_of_family()
+            && finding.code != FindingCode::VoidRequested
+    });
+    after.findings.extend(closed.cloned());
+}
+
+/// Gives a task to a person's record, or to the one that it was merged into.
+fn flag(work: &Work<'_>, change: &mut Change, person: PersonId) -> Result<(), ViewFault> {
+    let person = work.history(person)?[0].merged_into().unwrap_or(person);
+    let finding = Finding::new(FindingCode::ReversalToCheck, "history");
+    let mut results = change.records.iter_mut().map(|staged| &mut staged.after);
+    if let Some(result) = results.find(|after| after.person == person) {
+        if !result.findings.contains(&finding) {
+            result.findings.push(finding);
+        }
+        return Ok(());
+    }
+    let current = work.record(person)?;
+    if !current.is_closed() && !current.findings.contains(&finding) {
+        let (mut next, entered) = (work.successor(&current), opened(work, &current)?);
+        next.entered = entered.entered;
+        next.entered_mut().words = Words::between(&entered.data, &current.data);
+        next.findings.push(finding);
+        change.also(&current, next, EventKind::KinChanged);
+    }
+    Ok(())
+}
