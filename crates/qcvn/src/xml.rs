@@ -112,6 +112,7 @@ enum Tag {
 pub struct Reader<R> {
     inner: NsReader<Metered<R>>,
     allowance: Allowance,
+    comment: String,
 }
 
 impl<R: BufRead> Reader<R> {
@@ -129,6 +130,7 @@ impl<R: BufRead> Reader<R> {
         let mut reader = Self {
             inner,
             allowance: Allowance::new(PARSED_BYTES_MAX),
+            comment: String::new(),
         };
         match reader.tag_after_space()? {
             Tag::Start(root) => Ok((reader, root)),
@@ -142,6 +144,7 @@ impl<R: BufRead> Reader<R> {
     /// As [`Self::open`].
     pub fn next_child(&mut self) -> io::Result<Option<Element>> {
         self.allowance = Allowance::new(PARSED_BYTES_MAX);
+        self.comment.clear();
         self.child()
     }
 
@@ -155,6 +158,11 @@ impl<R: BufRead> Reader<R> {
                 _ => Err(self.invalid("there is more than one root element")),
             },
         }
+    }
+
+    /// The last comment in or directly before the latest child.
+    pub fn comment(&self) -> &str {
+        self.comment.trim()
     }
 
     /// The underlying input.
@@ -232,7 +240,11 @@ impl<R: BufRead> Reader<R> {
                     );
                 }
                 Event::DocType(_) => return Err(self.invalid("a DTD is not allowed")),
-                Event::Decl(_) | Event::Comment(_) | Event::PI(_) => {}
+                Event::Comment(part) => {
+                    self.comment.clear();
+                    self.comment.push_str(&part);
+                }
+                Event::Decl(_) | Event::PI(_) => {}
             }
         }
     }

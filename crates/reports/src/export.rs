@@ -83,7 +83,7 @@ impl<W: Target> Export<W> {
                 ..data.clone()
             };
             match &mut self.output {
-                Output::Xml(xml) => xml.add(&person.pin, data)?,
+                Output::Xml(xml) => xml.add(person, data)?,
                 Output::List(list) => list.add(person, data)?,
             }
             self.exported += 1;

@@ -99,6 +99,7 @@ impl Row {
         let office = person.provenance.as_ref().map_or("", |it| &it.office);
         row.put("office", office);
         row.put("office_area_name", units.today(&area));
+        row.put("inferred", person.unstated.join(";"));
         let recorded = person.provenance.as_ref().map_or(0, |it| it.time_ms);
         row.put("record_version", format!("{}_{recorded}", person.version));
         row

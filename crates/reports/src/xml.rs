@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, Seek as _, Write as _};
 use std::time::{Duration, UNIX_EPOCH};
 
-use banyan_qcvn::{EXPORT_MARK, Layout, NAMESPACE};
+use banyan_qcvn::{EXPORT_MARK, INFERRED_MARK, Layout, NAMESPACE};
 use banyan_wire::v1;
 
 use crate::Target;
@@ -17,8 +17,20 @@ impl<W: Target> Xml<W> {
         Ok(Self(out))
     }
 
-    pub(crate) fn add(&mut self, pin: &str, data: &v1::PersonData) -> io::Result<()> {
-        writeln!(self.0, "{}", Layout::Annex.citizen(pin, data))
+    pub(crate) fn add(
+        &mut self,
+        person: &v1::PersonVersion,
+        data: &v1::PersonData,
+    ) -> io::Result<()> {
+        // The regulation has no element for this, and other readers ignore a comment.
+        if !person.unstated.is_empty() {
+            write!(
+                self.0,
+                "<!--{INFERRED_MARK} {}-->",
+                person.unstated.join(" ")
+            )?;
+        }
+        writeln!(self.0, "{}", Layout::Annex.citizen(&person.pin, data))
     }
 
     pub(crate) fn finish(mut self, count: u64, time_ms: i64) -> io::Result<W> {

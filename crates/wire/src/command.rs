@@ -27,6 +27,7 @@ use prost::Message;
 
 use crate::gather::Gather;
 use crate::internal_v1::{self, CommandEnvelope};
+use crate::lists::{field_names, read_fields};
 use crate::person::{
     date_to_wire, death_to_wire, document_to_wire, name_to_wire, nationalities_to_wire,
     person_data_to_wire, pin_to_wire, place_to_wire, read_date, read_death, read_document,
@@ -170,11 +171,13 @@ fn read_register_person(register: &v1::RegisterPerson) -> Result<Command, Faults
         None => Numbering::Now,
     };
     let death = gather.maybe("death", register.death.as_ref(), read_death);
+    let assumed = read_fields(&mut gather, "assumed", &register.assumed);
     let whole = data.map(|data| {
         Command::RegisterPerson(Box::new(RegisterPerson {
             data: data.into(),
             number,
             death,
+            assumed,
         }))
     });
     gather.finish(whole)
@@ -235,6 +238,8 @@ fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
     let data = gather.required("data", correct.data.as_ref(), read_person_data);
     let reason = gather.value("reason", Text::new(&correct.reason));
     let expected_version = VersionNumber(correct.expected_version);
+    let confirm = read_fields(&mut gather, "confirm", &correct.confirm);
+    let assumed = read_fields(&mut gather, "assumed", &correct.assumed);
     let whole = move || {
         Some(Command::CorrectPerson(Box::new(CorrectPerson {
             whose: whose?,
@@ -242,6 +247,8 @@ fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
             since,
             data: data?.into(),
             reason: reason?,
+            confirm,
+            assumed,
         })))
     };
     gather.finish(whole())
@@ -377,6 +384,7 @@ fn kind_to_wire(command: &Command) -> Kind {
                 death: register.death.as_ref().map(death_to_wire),
                 pin_later: register.number == Numbering::Later,
                 row: None,
+                assumed: field_names(&register.assumed),
             }))
         }
         Command::RegisterBirth(register) | Command::BirthWithPin(register, _) => {
@@ -404,6 +412,8 @@ fn kind_to_wire(command: &Command) -> Kind {
             data: Some(person_data_to_wire(&correct.data)),
             reason: correct.reason.as_str().to_owned(),
             since: correct.since.map(date_to_wire),
+            confirm: field_names(&correct.confirm),
+            assumed: field_names(&correct.assumed),
         })),
         Command::RecordDeath(record) => Kind::RecordDeath(Box::new(v1::RecordDeath {
             pin: record.whose.text(),

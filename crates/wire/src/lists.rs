@@ -1,5 +1,7 @@
 //! Rows of a list and the registry's verdicts on them, between the wire and the domain.
 
+use std::collections::BTreeSet;
+
 use banyan_domain::person::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
 use banyan_domain::values::{Fault, FaultReason};
 use banyan_domain::{BirthDate, PersonField, Text, Timestamp, VersionNumber};
@@ -17,17 +19,29 @@ pub fn row_of(command: &v1::Command) -> Option<&v1::ListRow> {
     }
 }
 
+/// Reads names of fields, in their order and without repeats.
+pub(crate) fn read_fields(gather: &mut Gather, path: &str, names: &[String]) -> Vec<PersonField> {
+    let fields: Result<BTreeSet<_>, FaultReason> =
+        names.iter().map(|it| PersonField::parse(it)).collect();
+    Vec::from_iter(gather.value(path, fields).unwrap_or_default())
+}
+
+/// The names by which the protocol knows these fields.
+#[must_use]
+pub fn field_names(fields: &[PersonField]) -> Vec<String> {
+    fields.iter().map(|it| it.info().name.to_owned()).collect()
+}
+
 /// Reads what is known of a row.
 ///
 /// # Errors
 /// Every fault, each with its path.
 pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     let mut gather = Gather::default();
-    let assumed = row.assumed.iter().map(|it| PersonField::parse(it));
-    let assumed = gather.value(
-        "row.assumed",
-        assumed.collect::<Result<Vec<_>, FaultReason>>(),
-    );
+    let assumed = read_fields(&mut gather, "row.assumed", &row.assumed);
+    let assumed_units = read_fields(&mut gather, "row.assumed_units", &row.assumed_units);
+    let assumed_streets = read_fields(&mut gather, "row.assumed_streets", &row.assumed_streets);
+    let inferred = read_fields(&mut gather, "row.inferred", &row.inferred);
     let born = row.head_birth_date.and_then(|it| {
         let born = BirthDate::from_parts(it.year, it.month, it.day);
         gather.value("row.head_birth_date", born)
@@ -42,12 +56,16 @@ pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
         Some((crate::person::read_name(it.name.as_ref()?).ok()?, born))
     };
     let rivals = row.rivals.iter().take(RIVALS_MAX).filter_map(rival);
-    gather.finish(assumed.map(|assumed| RowTerms {
+    gather.finish(Some(RowTerms {
         is_numbered_by_position: row.numbered_by_position,
         exported_version: (row.exported_version > 0).then_some(VersionNumber(row.exported_version)),
         exported_time: (row.exported_time_ms > 0).then_some(Timestamp(row.exported_time_ms)),
         is_head_inferred: row.head_inferred,
         assumed,
+        assumed_units,
+        assumed_streets,
+        inferred,
+        is_exported: row.exported,
         head_birth_date: born,
         repeats,
         rivals: rivals.collect(),
@@ -71,6 +89,12 @@ pub fn report_to_wire(verdict: &RowVerdict) -> v1::RowReport {
         person_id: verdict.record.as_ref().map_or(0, |it| it.person.get()),
         outdated: verdict.outdated.iter().map(|it| (*it).to_owned()).collect(),
         change: None,
+        replaced: verdict.replaced.iter().map(|it| (*it).to_owned()).collect(),
+        confirmed: verdict
+            .confirmed
+            .iter()
+            .map(|it| (*it).to_owned())
+            .collect(),
     }
 }
 

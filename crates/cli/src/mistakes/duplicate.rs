@@ -114,7 +114,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     }
 }
 
-fn field(name: &str) -> Result<String, FaultReason> {
+pub(crate) fn field(name: &str) -> Result<String, FaultReason> {
     PersonField::parse(&name.replace('-', "_")).map(|field| field.info().name.to_owned())
 }
 

@@ -4,6 +4,7 @@ use banyan_wire::person::places_mut;
 use banyan_wire::v1::{self, command::Kind, consistency::Level};
 use clap::{ArgGroup, Args};
 
+use crate::mistakes::duplicate::field;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::field_flags::{FieldFlags, GROUP};
@@ -41,6 +42,13 @@ pub(crate) struct Correct {
     /// Change nothing, but close a task that asks for a review, as after a death or a parting
     #[arg(long, group = GROUP)]
     reviewed: bool,
+    /// Confirm that the document states the shown value of a field that was only inferred
+    ///
+    /// For example `father`, `spouse`, `marital_status` or `nationalities`. Repeat the option, or
+    /// separate the fields with commas.
+    #[arg(long, value_name = "FIELD", group = GROUP, conflicts_with = "since")]
+    #[arg(value_delimiter = ',', value_parser = field)]
+    confirm: Vec<String>,
     #[command(flatten)]
     paper: Paper,
     #[command(flatten)]
@@ -135,6 +143,8 @@ fn command_of(
         data: Some(data),
         reason: correct.reason.clone(),
         since,
+        confirm: correct.confirm.clone(),
+        assumed: Vec::new(),
     }));
     correct.paper.carries(paper, record, faults)
 }
@@ -225,6 +235,13 @@ mod tests {
         };
         assert_eq!(corrected.data, Some(expected));
         assert_eq!(corrected.expected_version, 3);
+    }
+
+    #[test]
+    fn a_confirmation_needs_no_other_change() {
+        let correct = typed(&["--confirm", "father,marital-status"]).unwrap();
+        assert_eq!(correct.confirm, ["father", "marital_status"]);
+        assert!(typed(&["--confirm", "uncle"]).is_err());
     }
 
     #[test]

@@ -76,6 +76,7 @@ pub(crate) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         only: if export.temporary { "temporary" } else { "" }.to_owned(),
         page_size: 1_000,
         place_dates: format != Format::Xml,
+        unstated: true,
         consistency: Some(export.read.freshness.consistency(false)?),
         purpose: export.read.purpose,
         ..Default::default()

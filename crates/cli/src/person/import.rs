@@ -425,6 +425,10 @@ async fn send(global: &Global, import: &Import, source: Source) -> Result<Exit, 
             && let Ok(Some(Kind::RegisterPerson(form))) =
                 row.content.as_mut().map(|it| &mut it.kind)
         {
+            form.assumed = (form.row.iter())
+                .flat_map(|it| it.assumed.iter().chain(&it.inferred))
+                .cloned()
+                .collect();
             form.row.take_if(|it| !it.numbered_by_position);
         }
         Ok(row)

@@ -20,6 +20,9 @@ const TITLE: &str = "command.CorrectPerson";
 /// The choice by which the home office closes a task without changing any item.
 const REVIEWED: &str = "reviewed";
 
+/// The box by which the officer confirms the chosen items as they are shown.
+const CONFIRMS: &str = "confirms_values";
+
 /// The version that the form was opened on.
 const OPENED: &str = "opened_version";
 /// The version that the answers are applied to.
@@ -72,6 +75,7 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
             .map(|it| person_form::control(&page, &input, *it)),
     );
     fields.extend([
+        Field::check(CONFIRMS, "civil.confirms").hint("civil.confirms_hint"),
         Field::heading("counter.about_change"),
         Field::textarea("reason", "field.reason"),
         Field::date("since", "counter.effective")
@@ -83,8 +87,8 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     let form = Form::new(TITLE, fields)
         .intro(html! { (about) (meanwhile) p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
         .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
-        .refuse_if(!is_review && is_same(&before, &after), "civil.unchanged");
-    let accepted = Box::pin(form.run(&page, &input, command(&input, &after))).await?;
+        .refuse_if(!is_review && !input.checked(CONFIRMS) && is_same(&before, &after), "civil.unchanged");
+    let accepted = Box::pin(form.run(&page, &input, command(&input, &after, &entries))).await?;
     Ok(Box::pin(events::saved(&page, &input, TITLE, &accepted)).await)
 }
 
@@ -104,13 +108,18 @@ fn corrected(
     after
 }
 
-fn command(input: &Input, after: &v1::PersonVersion) -> v1::Command {
+fn command(input: &Input, after: &v1::PersonVersion, entries: &[Entry]) -> v1::Command {
+    let confirmed = entries.iter().filter(|_| input.checked(CONFIRMS));
+    let mut confirmed = Vec::from_iter(confirmed.map(|it| it.field));
+    confirmed.dedup();
     let correction = v1::CorrectPerson {
         pin: input.digits("pin"),
         expected_version: input.number(EXPECTED),
         data: after.data.clone(),
         reason: input.get("reason").to_owned(),
         since: input.date("since"),
+        confirm: banyan_wire::field_names(&confirmed),
+        assumed: Vec::new(),
     };
     input.command(Kind::CorrectPerson(correction.into()))
 }
@@ -130,7 +139,7 @@ async fn newer(
     let Some(latest) = latest.map(|it| it.version) else {
         return Ok(None);
     };
-    let sent = command(input, &corrected(before, input, entries));
+    let sent = command(input, &corrected(before, input, entries), entries);
     match page.dry_run(input.get("key"), sent).await {
         // Only the repetition of a saved command passes with an old version.
         Ok(_) => Ok(None),

@@ -325,6 +325,7 @@ impl List {
         }
         let request = &ScanPersonsRequest {
             place_dates: format != Format::Xml,
+            unstated: true,
             ..request.clone()
         };
         let mut export = Export::new(format, download::File::default()).map_err(unwritable)?;

@@ -37,8 +37,10 @@ pub struct Entered {
     pub remarriages: Vec<Remarriage>,
     /// The household's number if the data cannot show it: there is no head, or no form.
     pub household_number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
-    /// The fields whose values came from an import's flag, a list's heading or a default.
+    /// The fields whose values came from an import's flag, a list's heading or a default, sorted.
     pub assumed: Vec<PersonField>,
+    /// This version's correction has confirmed a value that was only inferred.
+    pub is_confirmation: bool,
     /// This version only follows a change to another record, or an upgrade.
     pub is_derived: bool,
 }
@@ -148,6 +150,33 @@ impl PersonVersion {
 
     pub(crate) fn listed(&self) -> &[Listed] {
         self.entered.as_ref().map_or(&[], |it| &it.listed)
+    }
+
+    pub(crate) fn assumed(&self) -> &[PersonField] {
+        self.entered.as_ref().map_or(&[], |it| &it.assumed)
+    }
+
+    /// Marks a field's value as assumed or stated. An empty field is never assumed.
+    pub(crate) fn set_assumed(&mut self, field: PersonField, is_assumed: bool) {
+        let is_assumed = is_assumed && !self.data.value(field).is_empty();
+        match (self.assumed().binary_search(&field), is_assumed) {
+            (Err(at), true) => self.entered_mut().assumed.insert(at, field),
+            (Ok(_), false) => self.entered_mut().assumed.retain(|it| *it != field),
+            _ => {}
+        }
+    }
+
+    /// Undoes the marks that an event set or removed, unless their values have changed since. All
+    /// three versions hold entered values.
+    pub(crate) fn restore_assumed(&mut self, before: &Self, made: &Self) {
+        for &field in before.assumed().iter().chain(made.assumed()) {
+            let [was, became] = [before, made].map(|it| it.assumed().contains(&field));
+            let value = self.data.value(field);
+            let is_unchanged = value == before.data.value(field) || value == made.data.value(field);
+            if was != became && is_unchanged {
+                self.set_assumed(field, was);
+            }
+        }
     }
 
     pub(crate) fn remarriages(&self) -> &[Remarriage] {

@@ -92,6 +92,8 @@ pub struct RegisterPerson {
     pub number: Numbering,
     /// Death, where the form names one.
     pub death: Option<Death>,
+    /// The fields whose values no source has stated.
+    pub assumed: Vec<crate::PersonField>,
 }
 
 /// Registers a birth with the eight items of Decree 137/2015/ND-CP Art. 14(1); a new PIN is allotted.
@@ -141,6 +143,10 @@ pub struct CorrectPerson {
     pub data: Arc<PersonData>,
     /// Why.
     pub reason: Reason,
+    /// The fields whose inferred values the document confirms.
+    pub confirm: Vec<crate::PersonField>,
+    /// The changed fields whose new values no source has stated.
+    pub assumed: Vec<crate::PersonField>,
 }
 
 /// Records a death, or that a court declared the person missing.
@@ -573,6 +579,12 @@ impl Command {
             }
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
+            Self::RegisterPerson(it) | Self::ImportPerson(it, _) if !it.assumed.is_empty() => {
+                return Feature::ValueOrigins.level();
+            }
+            Self::CorrectPerson(it) if !it.confirm.is_empty() || !it.assumed.is_empty() => {
+                return Feature::ValueOrigins.level();
+            }
             _ => false,
         };
         match is_new {

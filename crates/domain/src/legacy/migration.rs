@@ -483,6 +483,8 @@ fn envelope(
             since: None,
             data: Arc::clone(&current.data),
             reason: Reason::new(reason).map_err(unreadable)?,
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         })),
     })
 }

@@ -101,7 +101,8 @@ impl EventEffect {
         let Some(before) = before else {
             return records_death.then_some(Self::Death);
         };
-        let changes_data = before.data != made.data || made.late_change.is_some();
+        let changes_data =
+            before.data != made.data || made.late_change.is_some() || made.is_confirmation();
         Some(match made.provenance.command {
             _ if !made.is_entry() || made.is_upgrade() => return None,
             RecordDeath if records_death => Self::Death,
@@ -153,6 +154,10 @@ impl PersonVersion {
         self.revision.amends.is_none()
             && self.provenance.command != CommandName::RevertEvent
             && !self.entered.iter().any(|it| it.is_derived)
+    }
+
+    pub(crate) fn is_confirmation(&self) -> bool {
+        self.entered.iter().any(|it| it.is_confirmation)
     }
 
     pub(crate) fn day_entered(&self) -> CalendarDate {

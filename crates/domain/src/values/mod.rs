@@ -17,5 +17,5 @@ pub mod reasons;
 pub(crate) mod spelling;
 pub(crate) mod text;
 
-pub use address::addresses_agree;
+pub use address::{GROUP_WORDS, HAMLET_WORDS, STREET_WORDS, addresses_agree};
 pub use faults::{Argument, Fault, FaultReason, ReasonRow};

@@ -166,6 +166,8 @@ impl Registry {
             since: None,
             data,
             reason: reason(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         };
         self.send(centre(), Command::CorrectPerson(Box::new(command)))
             .unwrap();

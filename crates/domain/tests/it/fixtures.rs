@@ -229,6 +229,7 @@ pub(crate) fn registration(number: u64, salt: u64, data: PersonData) -> Envelope
         data: data.into(),
         number: Numbering::Now,
         death: None,
+        assumed: Vec::new(),
     };
     envelope(number, salt, Command::RegisterPerson(Box::new(command)))
 }

@@ -107,6 +107,8 @@ fn body(number: u8, view: &MemoryView) -> Command {
             since: None,
             data: person("Trần Thị Mai", "1975", Sex::Female, &province("40")).into(),
             reason: Text::new("wrongly entered").unwrap(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         })),
         4 => death_of(first.whose(), "2026-11-01", province("40")),
         // A date that comes while the sequence runs.

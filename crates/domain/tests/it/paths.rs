@@ -59,6 +59,8 @@ fn a_form_names_fields_under_data_and_a_birth_at_the_top() {
         since: None,
         data: data.into(),
         reason: Text::new("wrongly entered").unwrap(),
+        confirm: Vec::new(),
+        assumed: Vec::new(),
     }));
     assert_eq!(refused(&view, 6, correction), future("data.birth_date"));
 }

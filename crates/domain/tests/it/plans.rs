@@ -140,6 +140,7 @@ impl Plan {
                     data,
                     number,
                     death,
+                    assumed: Vec::new(),
                 }))
             }
             2 | 3 => {
@@ -173,6 +174,8 @@ impl Plan {
                     since: (self.death == 4).then(|| CalendarDate::new(2026, 11, 1).unwrap()),
                     data: corrected.into(),
                     reason: Text::new("wrongly entered").unwrap(),
+                    confirm: Vec::new(),
+                    assumed: Vec::new(),
                 }))
             }
             5 => Command::RecordDeath(Box::new(RecordDeath {
@@ -348,6 +351,7 @@ impl Plan {
                 data: data.into(),
                 number: [Numbering::Now, Numbering::Later][usize::from(self.female)],
                 death: None,
+                assumed: Vec::new(),
             }));
         }
         let (one, other) = pair.unwrap_or((PersonId(1), PersonId(self.target)));

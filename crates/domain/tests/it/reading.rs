@@ -69,6 +69,8 @@ impl Office {
             since,
             data: record.data,
             reason: Text::new("as declared").unwrap(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         };
         self.send(Command::CorrectPerson(correction.into()), today());
     }

@@ -369,6 +369,7 @@ impl Registry {
                     (None, None) => Numbering::Now,
                 },
                 death: given.get("died").map(death),
+                assumed: given.fields("assumed"),
             })),
             CommandName::RegisterBirth => {
                 let data = record(given, somebody);
@@ -393,6 +394,8 @@ impl Registry {
                     since: (name == CommandName::ChangePerson).then(|| day(given)),
                     data: self.form(given, data).into(),
                     reason: reason(given),
+                    confirm: given.fields("confirm"),
+                    assumed: given.fields("assumed"),
                 }))
             }
             CommandName::AnnulDeath => {

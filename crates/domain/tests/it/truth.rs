@@ -33,6 +33,7 @@ impl Life {
             data: data.into(),
             number: Numbering::Now,
             death: died.map(|date| deceased(date, Place::default())),
+            assumed: Vec::new(),
         })));
         let newest = self.0.view.counters().unwrap().next_person - 1;
         self.0.record(newest).pin.unwrap()
@@ -83,6 +84,8 @@ impl Life {
             since: since.map(|day| CalendarDate::parse(day).unwrap()),
             data: data.into(),
             reason: Text::new("as the paper has it").unwrap(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         })));
     }
 }
@@ -193,6 +196,7 @@ fn an_event_holds_from_its_day_on_and_a_correction_all_along() {
         data: wife().into(),
         number: Numbering::Later,
         death: None,
+        assumed: Vec::new(),
     })));
     let husband = life.form(husband(), None);
     life.happens(Command::AllotPin(AllotPin {

@@ -24,6 +24,14 @@ impl<'a> Given<'a> {
             .map(|(_, value)| *value)
     }
 
+    /// The fields that a line names, separated by spaces.
+    pub(crate) fn fields(&self, key: &str) -> Vec<banyan_domain::PersonField> {
+        let names = self.get(key).unwrap_or_default().split_whitespace();
+        names
+            .map(|it| banyan_domain::PersonField::parse(it).unwrap())
+            .collect()
+    }
+
     /// What the client would send: the same lines give the same fingerprint, whoever sends them and when.
     pub(crate) fn fingerprint(&self) -> Fingerprint {
         let mut hasher = blake3::Hasher::new();

@@ -192,6 +192,8 @@ impl Village {
             data: Some(data),
             reason: "a slip of the pen".to_owned(),
             since: None,
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         }));
         let accepted = self.write(offices, by, UPDATE, corrected).await?.is_some();
         self.people[person].facts.version += u32::from(accepted);

@@ -81,6 +81,8 @@ pub fn correction(person: &Known, seed: u64, index: u64, step: u32) -> v1::Comma
         data: Some(data),
         reason: "blood group from the hospital's record".to_owned(),
         since: None,
+        confirm: Vec::new(),
+        assumed: Vec::new(),
     }));
     let document = (v1::DocumentKind::UpdateForm, "CN");
     let basis = v1::LegalBasis::Correction;
@@ -126,6 +128,8 @@ pub fn other_sex(person: &Known, seed: u64, index: u64) -> v1::Command {
         data: Some(data),
         reason: "wrongly entered".to_owned(),
         since: None,
+        confirm: Vec::new(),
+        assumed: Vec::new(),
     }));
     let document = (v1::DocumentKind::UpdateForm, "GT");
     let basis = v1::LegalBasis::Correction;

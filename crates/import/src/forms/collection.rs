@@ -2,14 +2,15 @@
 
 use std::io::{self, BufRead};
 
+use banyan_domain::PersonField;
 use banyan_domain::values::FaultReason;
 use banyan_qcvn::xml::{self, Element};
-use banyan_qcvn::{EXPORT_MARK, NAMESPACE};
+use banyan_qcvn::{EXPORT_MARK, INFERRED_MARK, NAMESPACE};
 use banyan_wire::{text, v1};
 
 use super::reader::key_bits;
 use super::tally::Tally;
-use super::{Column, EthnicCodes, Form, Row, RowFault, placeholder, repair};
+use super::{Column, EthnicCodes, Form, Origin, Row, RowFault, placeholder, repair};
 use crate::reasons;
 use crate::table::{Options, Window};
 use crate::values::{self, RELATIONS};
@@ -143,6 +144,15 @@ impl<R: BufRead> Collection<R> {
         if !self.is_export {
             split_names(&mut form);
         }
+        let mut origin = Origin::default();
+        if self.is_export {
+            let names = self.xml.comment().strip_prefix(INFERRED_MARK);
+            origin.mark_exported(names.unwrap_or_default());
+        }
+        if form.get(Column::Nationalities).is_empty() {
+            form.set(Column::Nationalities, "VN");
+            origin.assumed.push(PersonField::Nationalities);
+        }
         complete(&mut form);
         if self.is_update {
             super::household::drop_headless(&mut form, &mut self.tally);
@@ -168,6 +178,7 @@ impl<R: BufRead> Collection<R> {
             end_offset: self.xml.input().offset(),
             key_bits,
             form_number,
+            origin,
             content: if faults.is_empty() {
                 repair::command_of(form)
             } else {
@@ -308,9 +319,6 @@ fn split_names(form: &mut Form) {
 
 /// Fills in what depends on several elements.
 fn complete(form: &mut Form) {
-    if form.get(Column::Nationalities).is_empty() {
-        form.set(Column::Nationalities, "VN");
-    }
     let relation = form.get(Column::HouseholdRelation).to_owned();
     // The form is part of the key, so everyday words stay text as they did in release 0.2.
     let known = values::word(&relation, &RELATIONS)

@@ -81,6 +81,7 @@ fn assemble(form: &mut Form, faults: &mut Vec<RowFault>) -> v1::Command {
         data: Some(data(form, faults)),
         pin_later: false,
         row: None,
+        assumed: Vec::new(),
     };
     v1::Command {
         office,

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::io::BufRead;
 
+use banyan_domain::PersonField;
 use banyan_domain::values::FaultReason;
 use banyan_wire::csv::unescaped;
 use unicode_normalization::char::is_combining_mark;
@@ -14,7 +15,9 @@ use super::placeholder::{
 };
 use super::places::{self, Place};
 use super::tally::Tally;
-use super::{COLUMNS, Column, Form, OpenFault, RowFault, Settings, header, repair};
+use super::{
+    COLUMNS, Column, Form, OpenFault, Origin, RowFault, Settings, header, household, repair,
+};
 use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font, hamlet};
@@ -29,7 +32,7 @@ pub(super) struct Layout {
     pub(super) targets: Vec<Target>,
     supplied: Vec<(usize, String)>,
     /// The first column of each place that is supplied, wholly or in part.
-    supplied_places: Vec<Column>,
+    pub(super) supplied_places: Vec<Column>,
     /// The columns that are ignored without the user's asking, such as STT.
     unread: Vec<usize>,
     /// The number of columns that the table itself has.
@@ -165,8 +168,26 @@ impl Layout {
         Ok(cells)
     }
 
+    /// The columns that flags fill in the record, apart from those of places.
+    pub(super) fn flagged_columns<R: BufRead>(&self, table: &Table<R>) -> Vec<Column> {
+        let mut columns = Vec::new();
+        for (index, value) in &self.supplied {
+            let cell = table.loose_cells().nth(*index).unwrap_or_default().trim();
+            if cell.is_empty() || self.is_corrections && cell == value {
+                let filled = self.targets[*index].columns().iter().copied();
+                columns.extend(filled.filter(|it| places::first_of(*it).is_none()));
+            }
+        }
+        columns
+    }
+
     /// What flags give for the place that starts with this column.
-    fn supplied_place<R: BufRead>(&self, table: &Table<R>, form: &Form, first: Column) -> Place {
+    pub(super) fn supplied_place<R: BufRead>(
+        &self,
+        table: &Table<R>,
+        form: &Form,
+        first: Column,
+    ) -> Place {
         let mut place = Place::default();
         for (index, value) in self.supplied.iter().rev() {
             match self.targets[*index] {
@@ -441,15 +462,22 @@ impl Layout {
     }
 
     /// Fills the columns that the table lacks.
-    pub(super) fn add_defaults(&self, form: &mut Form) {
+    pub(super) fn add_defaults(&self, form: &mut Form, origin: &mut Origin) {
         let is_given = |column| !form.get(column).trim().is_empty();
         if is_given(Column::DeathDate) && !is_given(Column::DeathKind) {
             form.set(Column::DeathKind, "deceased");
         }
         if self.lacks_nationality {
             form.set(Column::Nationalities, "VN");
+            origin.assumed.push(PersonField::Nationalities);
         }
         if self.takes_province_from_pin {
+            let first = Column::BirthRegistrationProvince;
+            if household::is_blank(form, first, 5) {
+                origin.assumed.push(PersonField::BirthRegistrationPlace);
+            } else if !places::has_units(form, first) {
+                (origin.assumed_units).push(PersonField::BirthRegistrationPlace);
+            }
             take_province_from_pin(form);
         }
     }

@@ -6,7 +6,8 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::io::{self, BufRead};
 
 use banyan_domain::person::GENERATED_HOUSEHOLD;
-use banyan_domain::{PersonField, PersonName, fold};
+use banyan_domain::{PersonName, fold};
+use banyan_wire::field_names;
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
@@ -15,6 +16,8 @@ use crate::reasons;
 
 /// The column of an export that holds each record's version and its time, as `NUMBER_TIME`.
 pub(super) const VERSION_COLUMN: &str = "record_version";
+/// The column of an export that names the fields whose values no source has stated.
+pub(super) const INFERRED_COLUMN: &str = "inferred";
 /// Bounds the memory for a long file. The registry refuses later repeats, but a dry run does not.
 const KEYS_MAX: usize = 1 << 21;
 const HEADS_MAX: usize = 100_000;
@@ -27,6 +30,7 @@ pub struct List {
     /// The start of the form numbers that are made from positions.
     prefix: Option<String>,
     version_column: Option<usize>,
+    inferred_column: Option<usize>,
     keys: HashSet<u64>,
     /// The birth dates of heads, by generated household number.
     heads: HashMap<String, v1::Date>,
@@ -58,15 +62,8 @@ impl List {
             reader.for_update();
         }
         self.version_column = reader.columns().position(|it| it.0 == VERSION_COLUMN);
+        self.inferred_column = reader.columns().position(|it| it.0 == INFERRED_COLUMN);
         self.terms.head_inferred = !reader.columns().any(|it| it.1.starts_with("head"));
-        for (field, prefix) in [
-            (PersonField::Nationalities, "nationalities"),
-            (PersonField::BirthRegistrationPlace, "birth_registration"),
-        ] {
-            if !reader.columns().any(|it| it.1.starts_with(prefix)) {
-                self.terms.assumed.push(field.info().name.to_owned());
-            }
-        }
     }
 
     /// Reads and [describes](Self::describe) the next row of a table.
@@ -83,6 +80,10 @@ impl List {
                         row.content = Err(vec![fault]);
                     }
                 }
+            }
+            if let Some(at) = self.inferred_column.filter(|_| row.content.is_ok()) {
+                let cells = reader.cells_at(row.line)?;
+                (row.origin).mark_exported(cells.get(at).map_or("", String::as_str));
             }
             self.describe(&mut row, version);
             Ok(row)
@@ -139,6 +140,11 @@ impl List {
             exported_time_ms,
             head_birth_date,
             repeats: repeats.unwrap_or_default().into(),
+            assumed: field_names(&row.origin.assumed),
+            assumed_units: field_names(&row.origin.assumed_units),
+            assumed_streets: field_names(&row.origin.assumed_streets),
+            inferred: field_names(&row.origin.inferred),
+            exported: row.origin.is_exported,
             ..self.terms.clone()
         }));
     }

@@ -20,6 +20,7 @@ pub(crate) mod list;
 mod names;
 #[cfg(test)]
 mod office_tests;
+mod origin;
 mod placeholder;
 mod places;
 mod reader;
@@ -41,6 +42,7 @@ pub use faults::{OpenFault, RowFault};
 pub use form::Form;
 pub use header::{HeaderFault, Mapping};
 pub use list::List;
+pub use origin::Origin;
 pub use reader::{LINE_BYTES_MAX, Reader, Row};
 pub use rivals::Rivals;
 pub use settings::{EthnicCodes, Settings, Supplied};

@@ -206,6 +206,7 @@ impl Target {
         if name == "permanent_today"
             || name == "office_area_name"
             || name == super::list::VERSION_COLUMN
+            || name == super::list::INFERRED_COLUMN
             || unit.is_some_and(Column::has_fixed_width)
         {
             return Some(Self::Ignored);

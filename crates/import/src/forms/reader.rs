@@ -15,8 +15,8 @@ use super::sections::{self, Divider};
 use super::sheets::{self, Sheets};
 use super::tally::Tally;
 use super::{
-    COLUMNS, Column, EthnicCodes, Form, Format, OpenFault, RowFault, Settings, command, footer,
-    header, json, placeholder, repair,
+    COLUMNS, Column, EthnicCodes, Form, Format, OpenFault, Origin, RowFault, Settings, command,
+    footer, header, json, origin, placeholder, repair,
 };
 use crate::reasons;
 use crate::table::{Options, Table};
@@ -42,6 +42,8 @@ pub struct Row {
     pub form_number: String,
     /// The command, or everything that is wrong with the row.
     pub content: Result<v1::Command, Vec<RowFault>>,
+    /// The values that no cell states.
+    pub origin: Origin,
 }
 
 /// Reads rows. One bad line never disturbs its neighbours.
@@ -65,6 +67,8 @@ pub struct Reader<R: BufRead> {
     is_update: bool,
     /// The columns that [`Self::copy_at`] has added.
     added: Vec<(String, Target)>,
+    /// That of the row which was read last.
+    origin: Origin,
 }
 
 /// What a row of an office's list can take from the rows above it.
@@ -213,6 +217,7 @@ impl<R: BufRead> Reader<R> {
             earlier_blank_rows: 0,
             is_update: false,
             added: Vec::new(),
+            origin: Origin::default(),
         })
     }
 
@@ -476,6 +481,7 @@ impl<R: BufRead> Reader<R> {
     }
 
     fn read_counting(&mut self, tally: &mut Tally) -> io::Result<Reading> {
+        self.origin = Origin::default();
         let (mut form, mut faults) = if let Some(mut context) = self.context.take() {
             let reading = self.list_form(&mut context, tally);
             self.context = Some(context);
@@ -491,7 +497,7 @@ impl<R: BufRead> Reader<R> {
                 Err(faults) => (Form::new(), faults),
             }
         };
-        self.layout.add_defaults(&mut form);
+        self.layout.add_defaults(&mut form, &mut self.origin);
         faults.extend(EthnicCodes::convert(self.ethnic_codes, &mut form));
         Ok((form, faults))
     }
@@ -536,6 +542,7 @@ impl<R: BufRead> Reader<R> {
         if self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
             household::drop_headless(&mut form, tally);
         }
+        let own = origin::own_places(layout, &form);
         // A member without any address takes the head's, rather than that of the list.
         let heading = context.heading.as_deref();
         let is_member = household::is_head(form.get(Column::HouseholdRelation)) == Some(false);
@@ -553,6 +560,7 @@ impl<R: BufRead> Reader<R> {
             layout.supply_places(table, (&mut form, &faults), heading, tally);
         }
         faults.extend(fault);
+        self.origin = Origin::of(layout, table, &form, &own, heading);
         context.above = faults.is_empty().then(|| form.clone());
         faults.extend(layout.check_remarks(table, &form, tally));
         if form.get(Column::DeathDate).trim().is_empty() {
@@ -601,6 +609,7 @@ impl<R: BufRead> Reader<R> {
             key_bits: key_bits(record.ordinal, &record.raw),
             form_number,
             content,
+            origin: std::mem::take(&mut self.origin),
         })
     }
 }

@@ -127,6 +127,7 @@ mod tests {
             ordinal: line,
             end_offset: 0,
             key_bits: [0; 10],
+            origin: super::super::Origin::default(),
             form_number: String::new(),
             content: Ok(v1::Command {
                 kind: Some(Kind::RegisterPerson(Box::new(form))),

@@ -1,12 +1,10 @@
 //! Recognises the parts of an address below the ward: hamlets, streets and houses.
 
+use banyan_domain::values::{
+    GROUP_WORDS as GROUPS, HAMLET_WORDS as HAMLETS, STREET_WORDS as STREETS,
+};
 use unicode_normalization::UnicodeNormalization as _;
 
-/// The first word of a hamlet's name. Diacritics count, because Tô and Bàn are family names.
-const HAMLETS: &str = "thôn|xóm|ấp|khối|khóm|tdp|thon|xom|ap";
-/// These also start other phrases, such as "Bản kê" and "Tổ công tác".
-const GROUPS: &str = "tổ|khu|tiểu|bản|làng|buôn|đội|kp";
-const STREETS: &str = "số|sn|nhà|đường|phố|lộ|ngõ|ngách|hẻm|kiệt|lô|căn|phòng|so|duong";
 /// The most words in a heading: "Tổ dân phố Tân Phú Trung 2".
 const HEADING_WORDS_MAX: usize = 7;
 

@@ -166,6 +166,8 @@ pub(crate) fn correct(number: u64, pin: &str, version: u32, data: PersonData) ->
             data: Some(data),
             reason: "wrong on the form".to_owned(),
             since: None,
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         })),
     )
 }

@@ -78,6 +78,8 @@ async fn correct(request: &Request, record: &v1::PersonVersion, identity: &Ident
             data: Some(data),
             reason: request.purpose(),
             since: None,
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         };
         request
             .submit(

@@ -1,7 +1,7 @@
 //! Records as offices and citizens are shown them. Histories show what is stored instead.
 
 use banyan_domain::law::policy::Fields;
-use banyan_domain::person::{read, read_for_office};
+use banyan_domain::person::{inferred, read, read_for_office};
 use banyan_domain::{CalendarDate, LinkEnd, PersonVersion, Timestamp, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::with_fields;
@@ -29,6 +29,19 @@ pub(crate) fn for_office(
     let mut record = stored.clone();
     let end = read_for_office(view, &mut record, day)?;
     Ok(to_wire(&record, end))
+}
+
+/// The names of the fields whose values no source has stated, if they are wanted.
+pub(crate) fn unstated(
+    view: &ReadView,
+    stored: &PersonVersion,
+    is_wanted: bool,
+) -> Result<Vec<String>, ViewFault> {
+    if !is_wanted {
+        return Ok(Vec::new());
+    }
+    let fields = inferred(view, stored)?.into_iter();
+    Ok(fields.map(|(it, _)| it.info().name.to_owned()).collect())
 }
 
 /// A citizen's own record.

@@ -25,7 +25,7 @@ use super::scope::{Scope, Stand};
 use super::selection::{Selection, missing_items};
 use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::cluster::upgrade::check_enabled;
-use crate::person::reading::for_office;
+use crate::person::reading::{for_office, unstated};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{ResponseBudget, denied};
@@ -97,6 +97,7 @@ struct Scan {
     only: Option<Selection>,
     resumable: bool,
     place_dates: bool,
+    unstated: bool,
     page_size: usize,
     purpose: Purpose,
 }
@@ -192,6 +193,7 @@ async fn begin_scan(
     }
     let scan = Arc::new(Scan {
         place_dates: request.place_dates,
+        unstated: request.unstated,
         today: service.reading_day(&reading),
         only,
         resumable,
@@ -363,6 +365,10 @@ impl Page {
                                 Err(it) => fault = Some(it),
                             }
                         }
+                        match unstated(view, &person, scan.unstated && fields == Fields::All) {
+                            Ok(names) => shown.unstated = names,
+                            Err(it) => fault = Some(it),
+                        }
                         page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
@@ -445,6 +451,7 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
         ("due", request.due),
         ("only", !request.only.is_empty()),
         ("place_dates", request.place_dates),
+        ("unstated", request.unstated),
         ("resumable", request.resumable),
         ("import_id", !request.import_id.is_empty()),
         ("tasks_by", request.tasks_by.is_some()),

@@ -136,6 +136,7 @@ impl Town {
                 data,
                 number,
                 death: None,
+                assumed: Vec::new(),
             })));
         };
         let (pin, whose, expected_version) = (one.pin?, one.whose(), one.version);
@@ -157,6 +158,8 @@ impl Town {
                     since: None,
                     data,
                     reason,
+                    confirm: Vec::new(),
+                    assumed: Vec::new(),
                 }))
             }
             6 if one.death.is_some() => Command::AnnulDeath(Box::new(AnnulDeath {
@@ -409,6 +412,7 @@ fn verify_reads_the_versions_and_pins_of_neighbouring_relatives_once() {
             data,
             number,
             death: None,
+            assumed: Vec::new(),
         })));
     }
     assert!(town.records().iter().any(|it| !it.links.is_empty()));

@@ -183,6 +183,7 @@ impl Workload {
                 data: data.into(),
                 number: Numbering::Issued(pin),
                 death: None,
+                assumed: Vec::new(),
             };
             let envelope = self.seal(
                 LegalBasis::Collection,
@@ -273,6 +274,7 @@ impl Workload {
                 None => Numbering::Now,
             },
             death: None,
+            assumed: Vec::new(),
         };
         self.seal(
             LegalBasis::Collection,

@@ -161,6 +161,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         entered: None,
         revision: super::revision::write(&version.revision),
         amended: None,
+        unstated: Vec::new(),
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
         place_dates: Vec::new(),

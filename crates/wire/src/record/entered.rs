@@ -37,18 +37,24 @@ pub(super) fn write(entered: &Entered) -> StoredEntered {
         remarriages: entered.remarriages.iter().map(remarriage).collect(),
         household_number: number.map_or("", Text::as_str).to_owned(),
         is_derived: entered.is_derived,
+        assumed: entered.assumed.iter().map(|it| *it as u32 + 1).collect(),
+        is_confirmation: entered.is_confirmation,
     }
 }
 
 pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<Fault>> {
     let mut gather = Gather::default();
-    let mut fields = Vec::new();
-    for number in &stored.fields {
-        match FIELDS.get(number.wrapping_sub(1) as usize) {
-            Some(info) => fields.push(info.field),
-            None => gather.missing("fields"),
+    let lists = [("fields", &stored.fields), ("assumed", &stored.assumed)];
+    let [fields, assumed] = lists.map(|(list, numbers)| {
+        let mut fields = Vec::new();
+        for number in numbers {
+            match FIELDS.get(number.wrapping_sub(1) as usize) {
+                Some(info) => fields.push(info.field),
+                None => gather.missing(list),
+            }
         }
-    }
+        fields
+    });
     let data = gather.maybe("words", stored.words.as_deref(), read_person_data);
     let mut entered = Box::new(Entered {
         words: data.map(|it| Words {
@@ -59,6 +65,8 @@ pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<Fault>> {
         is_list_read: stored.is_list_read,
         household_number: gather.optional("household_number", &stored.household_number, Text::new),
         is_derived: stored.is_derived,
+        assumed,
+        is_confirmation: stored.is_confirmation,
         ..Entered::default()
     });
     for it in &stored.listed {

@@ -197,6 +197,7 @@ fn full_form() -> v1::SubmitRequest {
         }),
         pin_later: false,
         row: None,
+        assumed: Vec::new(),
     };
     v1::SubmitRequest {
         idempotency_key: vec![7; 16].into(),

@@ -88,6 +88,7 @@ fn every_fault_is_named_by_its_path() {
         }),
         pin_later: true,
         row: None,
+        assumed: Vec::new(),
     })));
     command.office = String::new();
     command.document = None;

@@ -293,6 +293,13 @@ pub(crate) fn head() -> BoxedStrategy<CommandHead> {
         .boxed()
 }
 
+/// Some of the fields that have no value, in their order.
+fn some_fields(data: &PersonData) -> Vec<banyan_domain::PersonField> {
+    let fields = banyan_domain::FIELDS.iter().map(|it| it.field);
+    let empty = fields.filter(|it| data.value(*it).is_empty());
+    empty.take(3).collect()
+}
+
 fn entered(link: &Link, data: &PersonData) -> Box<Entered> {
     let (former, tie) = (link.person, link.tie);
     let later = [
@@ -311,6 +318,8 @@ fn entered(link: &Link, data: &PersonData) -> Box<Entered> {
         remarriages: later.map(|later| Remarriage { former, later }).into(),
         household_number: data.household.as_ref().and_then(|it| it.number().cloned()),
         is_derived: link.holds(),
+        assumed: some_fields(data),
+        is_confirmation: link.pin.is_none(),
     })
 }
 
@@ -433,6 +442,7 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
     prop_oneof![
         (data(), numbering(), of(death())).prop_map(|(data, number, death)| {
             Command::RegisterPerson(Box::new(RegisterPerson {
+                assumed: some_fields(&data),
                 data: data.into(),
                 number,
                 death,
@@ -465,6 +475,8 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
                     whose,
                     expected_version,
                     since,
+                    confirm: some_fields(&data),
+                    assumed: some_fields(&data).into_iter().skip(1).collect(),
                     data: data.into(),
                     reason,
                 }))

@@ -71,6 +71,7 @@ fn messages_about_people_show_nothing_of_them() {
         death: Some(death.clone()),
         pin_later: true,
         row: None,
+        assumed: Vec::new(),
     };
     let command = v1::Command {
         kind: Some(v1::command::Kind::RegisterPerson(Box::new(register))),

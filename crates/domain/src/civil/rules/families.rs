@@ -13,6 +13,7 @@ mod lifted;
 mod marriages;
 mod members;
 mod nationality;
+mod origin;
 mod parents;
 
 pub(crate) use lifted::may_have_met_limit;
@@ -56,6 +57,8 @@ pub(crate) struct Family<'a> {
     queue: VecDeque<At>,
     /// Records that need a version even if their derived values stay.
     restated: Vec<At>,
+    /// The command has confirmed an inferred value of its first record.
+    has_confirmed: bool,
 }
 
 /// Adds the effects of a command on families, or refuses a value that the derivation overrules.
@@ -142,6 +145,7 @@ impl<'a> Family<'a> {
             open: Vec::new(),
             queue: VecDeque::new(),
             restated: Vec::new(),
+            has_confirmed: false,
         }
     }
 

@@ -79,6 +79,7 @@ pub(crate) fn conflicts(
     let differs = |field| match field {
         // Both numbers go on leading to the person.
         PersonField::Cmnd => false,
+        _ if prefers_stated(field, kept, closed).is_some() => false,
         PersonField::PermanentResidence if kept.is_emigrant() != closed.is_emigrant() => true,
         _ => !agree(kept.data.value(field), closed.data.value(field)),
     };
@@ -89,8 +90,32 @@ pub(crate) fn conflicts(
         .collect()
 }
 
+/// If one record states a field that the other only assumes, whether that is the closed one.
+fn prefers_stated(
+    field: PersonField,
+    kept: &PersonVersion,
+    closed: &PersonVersion,
+) -> Option<bool> {
+    let mut groups = [MARRIAGE, HOME].into_iter();
+    let [first, second] = groups.find(|it| it.contains(&field)).unwrap_or([field; 2]);
+    let has = |record: &PersonVersion, field| !record.data.value(field).is_empty();
+    let is_assumed = |record: &PersonVersion| record.assumed().contains(&first);
+    let takes = is_assumed(kept);
+    let (stated, assumed) = if takes {
+        (closed, kept)
+    } else {
+        (kept, closed)
+    };
+    // A spouse or household would be lost with the assumed value.
+    let loses = has(assumed, second) && !has(stated, second);
+    (takes != is_assumed(closed) && has(stated, first) && !loses).then_some(takes)
+}
+
 /// Whether the closed record's value replaces the kept one's unless the officer says otherwise.
 fn is_taken(field: PersonField, kept: &PersonVersion, closed: &PersonVersion) -> bool {
+    if let Some(takes) = prefers_stated(field, kept, closed) {
+        return takes;
+    }
     let (ours, theirs) = (&kept.data, &closed.data);
     let adds = |field| match (ours.value(field), theirs.value(field)) {
         (one @ FieldValue::Relative(Some(named)), other @ FieldValue::Relative(Some(fuller))) => {
@@ -168,9 +193,16 @@ pub(crate) fn fill(
             field: field.to_owned(),
         }));
     }
-    ours.data = Arc::new(data);
+    let data = Arc::new(data);
+    ours.data = Arc::clone(&data);
     if work.has(Feature::DerivedFamily) {
         merged_links::take_entered(work, closed, ours, takes, |it| choice(command, it))?;
+    }
+    for &field in kept.assumed().iter().chain(closed.assumed()) {
+        let states = |it: &PersonVersion| {
+            it.data.value(field) == data.value(field) && !it.assumed().contains(&field)
+        };
+        ours.set_assumed(field, !states(&kept) && !states(closed));
     }
     if moves {
         let head = closed
@@ -372,6 +404,7 @@ impl Filling {
                 item.copy(&before.data, Arc::make_mut(&mut ours.data));
             }
         }
+        ours.restore_assumed(before, then);
         if self.is_derived {
             let entered = ours.entered_mut();
             entered

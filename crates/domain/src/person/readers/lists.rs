@@ -3,15 +3,18 @@
 //! A dry run, an import and an update all use [`Classifier::classify`]. It only reads: its caller
 //! submits the registration or correction that follows from the verdict.
 //!
-//! Two laws hold. A row that describes a registered person never registers another one, and a row
-//! never overwrites a value that was entered after the row was written. Rows of one run do not
-//! affect each other's verdicts, so a dry run finds what the run finds.
+//! Three laws hold. A row that describes a registered person never registers another one. A row
+//! never overwrites a value that was entered after the row was written. A row that knows less than
+//! the record changes nothing. Rows of one run do not affect each other's verdicts, so a dry run
+//! finds what the run finds.
 
 mod age;
+mod changes;
 mod content;
 mod likeness;
 mod namesakes;
 mod overlay;
+mod precision;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -61,8 +64,16 @@ pub struct RowTerms {
     pub exported_time: Option<crate::Timestamp>,
     /// The list names no heads, so its reader took the head from another row.
     pub is_head_inferred: bool,
-    /// Fields that the list lacks and its reader has filled.
+    /// Fields whose values come from a flag, a heading or a default.
     pub assumed: Vec<PersonField>,
+    /// Places whose street is a cell, but whose units are not.
+    pub assumed_units: Vec<PersonField>,
+    /// Places whose units are cells, but whose street is not.
+    pub assumed_streets: Vec<PersonField>,
+    /// Fields that an export marks as inferred.
+    pub inferred: Vec<PersonField>,
+    /// The row is from an export, even if it names no version.
+    pub is_exported: bool,
     /// The birth date in the row of the household's head.
     pub head_birth_date: Option<BirthDate>,
     /// What the row shares with an earlier row of the list.
@@ -139,7 +150,7 @@ pub enum RowClass {
     New(CommandHead, RegisterPerson),
     /// The record says all that the row says.
     Same,
-    /// The row has new values. This is the record's data with them.
+    /// The row has new values, or confirms inferred ones. This is the record's data with them.
     Changed(Arc<PersonData>),
     /// The row differs only in what has changed since it was written.
     Stale,
@@ -164,6 +175,10 @@ pub struct RowVerdict {
     pub correction: Option<CorrectPerson>,
     /// The fields with new values.
     pub changed: Vec<&'static str>,
+    /// The changed fields that lose a value. The others only gain one.
+    pub replaced: Vec<&'static str>,
+    /// The fields whose inferred values the row states.
+    pub confirmed: Vec<&'static str>,
     /// The fields whose values are skipped as out of date.
     pub outdated: Vec<&'static str>,
 }
@@ -178,6 +193,8 @@ impl RowVerdict {
             is_replay: false,
             correction: None,
             changed: Vec::new(),
+            replaced: Vec::new(),
+            confirmed: Vec::new(),
             outdated: Vec::new(),
         }
     }
@@ -218,6 +235,8 @@ pub struct Classifier<'a, C> {
     today: CalendarDate,
     /// Below feature level 2, no index leads from a row's content to a record.
     has_indexes: bool,
+    /// Whether commands may say which values are assumed or confirmed.
+    has_origins: bool,
     /// The codes that each ward's land has had.
     former_wards: RefCell<BTreeMap<AreaCode, Vec<WardCode>>>,
     bearers: RefCell<Bearers>,
@@ -314,6 +333,7 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             units: view.units()?.on(today),
             today,
             has_indexes: Feature::TermIndex.is_on(view.features()?),
+            has_origins: Feature::ValueOrigins.is_on(view.features()?),
             former_wards: RefCell::default(),
             bearers: RefCell::default(),
         })
@@ -353,10 +373,16 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             (None, Some(cmnd)) => self.view.person_by_cmnd(cmnd)?.zip(Some(RowKey::Cmnd)),
             (None, None) => None,
         };
-        let verdict = match holder {
+        let mut verdict = match holder {
             Some((person, key)) => self.by_number(&row, self.record(&row, person)?, key)?,
             None => self.by_content(&row)?,
         };
+        if let RowClass::New(_, form) = &mut verdict.class
+            && self.has_origins
+        {
+            form.assumed
+                .extend(terms.assumed.iter().chain(&terms.inferred));
+        }
         // An omitted record could be the row's own, or fit it as well as the one that was found.
         let needs_all = match verdict.class {
             RowClass::New(..) => !terms.is_distinct || terms.update.is_some(),
@@ -467,9 +493,9 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         if !record.is_readable {
             return Ok(record.verdict(RowClass::Stale, key));
         }
-        let (data, changed, mut outdated) = self.merge(row, &record);
+        let mut changes = self.merge(row, &record)?;
         if record.newest.is_closed() {
-            return Ok(match changed.is_empty() {
+            return Ok(match changes.changed.is_empty() {
                 true => record.verdict(RowClass::Stale, key),
                 false => record.doubt(RowDoubt::Replaced, key),
             });
@@ -477,101 +503,33 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         let stated = row.form.death.as_ref().map(|it| (it.kind, it.date));
         let has_death =
             |it: &PersonVersion| it.death.as_ref().map(|it| (it.kind, it.date)) == stated;
-        let mut doubt = self.doubt_about_change(row, &record, &data)?;
+        let mut doubt = self.doubt_about_change(row, &record, &changes.data)?;
         if stated.is_some() && !has_death(&record.newest) {
             match record.versions.iter().any(has_death) {
-                true => outdated.push("death"),
+                true => changes.outdated.push("death"),
                 false => doubt = Some((RowDoubt::Death, Some("death.date"))),
             }
         }
         let correction = self
-            .correction(row, &record, &data)
+            .correction(row, &record, &changes)?
             .filter(|_| doubt.is_none());
+        let confirmed = Vec::from_iter(changes.confirmed.iter().map(|it| it.info().name));
         let class = match doubt {
             Some((doubt, field)) => RowClass::Ambiguous(doubt, field),
-            None if !changed.is_empty() => RowClass::Changed(Arc::new(data)),
-            None if !outdated.is_empty() => RowClass::Stale,
+            None if !changes.changed.is_empty() || !confirmed.is_empty() => {
+                RowClass::Changed(Arc::new(changes.data))
+            }
+            None if !changes.outdated.is_empty() => RowClass::Stale,
             None => RowClass::Same,
         };
         Ok(RowVerdict {
             correction,
-            changed,
-            outdated,
+            changed: changes.changed,
+            replaced: changes.replaced,
+            confirmed,
+            outdated: changes.outdated,
             ..record.verdict(class, key)
         })
-    }
-
-    /// Other rows of the run may have changed the record, and even entered this row's values.
-    fn correction(
-        &self,
-        row: &Row<'_>,
-        record: &Record,
-        data: &PersonData,
-    ) -> Option<CorrectPerson> {
-        let reason = row.terms.update.clone()?;
-        let latest = record.latest.as_ref().unwrap_or(&record.newest);
-        let (overlay, mut new) = (
-            Overlay::new(self.units, &row.form.data),
-            PersonData::clone(&latest.data),
-        );
-        for item in Item::all().filter(|it| it.value(data) != it.value(&record.newest.data)) {
-            if item.value(&latest.data) == item.value(&record.newest.data) {
-                item.copy(data, &mut new);
-            } else if let Some(merged) = overlay.apply(item, &latest.data) {
-                item.copy(&merged, &mut new);
-            }
-        }
-        (new != *latest.data).then(|| CorrectPerson {
-            whose: latest.whose(),
-            expected_version: latest.version,
-            since: None,
-            data: Arc::new(new),
-            reason,
-        })
-    }
-
-    /// Returns the record's data with the row's new values, their fields, and the outdated fields.
-    fn merge(
-        &self,
-        row: &Row<'_>,
-        record: &Record,
-    ) -> (PersonData, Vec<&'static str>, Vec<&'static str>) {
-        let (newest, entered) = (&record.newest, as_entered(&record.newest));
-        let overlay = Overlay::new(self.units, &row.form.data);
-        let mut data = PersonData::clone(&newest.data);
-        let (mut changed, mut outdated) = (Vec::new(), Vec::new());
-        for item in Item::all() {
-            let field = match item {
-                Item::Field(field) => field,
-                Item::Mobile | Item::Email => PersonField::Contact,
-            };
-            // An export shows the household that an office has registered, and a form does not.
-            let is_hidden = field == PersonField::Household
-                && newest.residence.is_some()
-                && newest.data.household.is_none();
-            if row.terms.assumed.contains(&field) || is_hidden {
-                continue;
-            }
-            let differs = overlay.apply(item, &newest.data).filter(|_| {
-                // The family that the registry derives may differ from the form's words.
-                let repeats_form = overlay.apply(item, &entered).is_none();
-                let is_outdated = age::is_outdated(row, record, item, &overlay);
-                outdated.extend(is_outdated.then_some(field.info().name));
-                !is_outdated && !repeats_form
-            });
-            let polished = || {
-                let is_wanted = field == PersonField::Name && row.terms.update.is_some();
-                let name = is_wanted.then(|| overlay.polish_name(&newest.data))??;
-                (!age::is_outdated(row, record, item, &overlay)).then_some(name)
-            };
-            if let Some(new) = differs.or_else(polished) {
-                item.copy(&new, &mut data);
-                changed.push(field.info().name);
-            }
-        }
-        changed.dedup();
-        outdated.dedup();
-        (data, changed, outdated)
     }
 
     fn doubt_about_change(

@@ -44,6 +44,10 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
         let field = format!("data.{field}");
         return Ok(Err(Rejection::NotChangeable { field }));
     }
+    if let Some(field) = command.since.and(command.confirm.first()) {
+        let field = format!("data.{}", field.info().name);
+        return Ok(Err(Rejection::NotChangeable { field }));
+    }
     let document = work.envelope.head.document.kind;
     if command.since.is_some()
         && document == DocumentKind::UpdateForm

@@ -6,6 +6,7 @@ use super::{allotment, earlier_record, findings};
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Numbering, RegisterPerson};
 use crate::engine::event::EventKind;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::transition::Mutation;
@@ -34,6 +35,11 @@ pub(crate) fn decide(work: &Work<'_>, command: &RegisterPerson) -> Decided {
     Ok(first.map(|(mut version, mutations)| {
         version.death_recorded = command.death.is_some().then_some(version.version);
         version.death.clone_from(&command.death);
+        if work.has(Feature::ValueOrigins) {
+            for field in &command.assumed {
+                version.set_assumed(*field, true);
+            }
+        }
         Change::new(mutations, None, version, event)
     }))
 }

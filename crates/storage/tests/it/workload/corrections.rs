@@ -46,6 +46,8 @@ impl Workload {
             since: None,
             data: data.into(),
             reason: Text::new("đính chính theo giấy khai sinh").unwrap(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         };
         self.seal(
             LegalBasis::Correction,
@@ -77,6 +79,8 @@ impl Workload {
             since: Some(since),
             data: data.into(),
             reason: Text::new("thay đổi hộ tịch").unwrap(),
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         };
         self.seal(
             LegalBasis::CivilStatus,

@@ -147,6 +147,7 @@ impl Workload {
             data: data.into(),
             number: [Numbering::Now, Numbering::Later][usize::from(self.rng.random_bool(0.5))],
             death: first.death.clone(),
+            assumed: Vec::new(),
         }));
         self.seal(
             LegalBasis::Collection,

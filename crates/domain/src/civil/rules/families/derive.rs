@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::members::{NUMBER, RELATION};
-use super::{At, Family, entry, is_changed};
+use super::{At, Family, entry, is_changed, origin};
 use crate::civil::entered::{Entered, Listed, Words};
 use crate::civil::rules::link_limits::has_room;
 use crate::civil::rules::reciprocal_links::{differs, half_of};
@@ -44,8 +44,10 @@ impl Family<'_> {
         if let Err(rejection) = self.enter_command(&asked)? {
             return Ok(Err(rejection));
         }
+        self.enter_confirmed(&asked)?;
         (0..self.given).try_for_each(|at| self.queue_affected(at))?;
         let derived = self.derive()?;
+        self.mark_assumed();
         if let Some(field) = self.overruled(&asked)? {
             let field = format!("data.{}", field.info().name);
             return Ok(Err(Rejection::HeldByLink { field }));
@@ -136,7 +138,9 @@ impl Family<'_> {
         let shown = Arc::clone(&before.as_ref().unwrap_or(after).data);
         let stored = before.as_ref().and_then(|it| it.entered.clone());
         match before {
-            None => after.entered = Some(Box::default()),
+            None => {
+                after.entered.get_or_insert_default();
+            }
             Some(before) => {
                 entry::open(self.work, before)?;
                 // A merge or a parting has opened the kept record, and a reversal all its own.
@@ -269,11 +273,21 @@ impl Family<'_> {
     }
 
     fn close(&mut self, at: At, derived: Option<Arc<PersonData>>) {
+        // A merge, a parting and a reversal have set the marks of the records that they opened.
+        let is_kept = at == 0
+            && matches!(
+                self.change.records[at].event,
+                EventKind::RecordsMerged | EventKind::RecordsParted
+            );
+        let has_marks = is_kept || self.change.is_opened && at < self.given;
         let (Staged { before, after, .. }, open) =
             (&mut self.change.records[at], &mut self.open[at]);
         let shown = derived.filter(|it| *it != open.shown);
         let shown = shown.unwrap_or_else(|| Arc::clone(&open.shown));
         if let Some(before) = before {
+            if !has_marks {
+                origin::drop_stated(before, after, [&*open.shown, &*shown]);
+            }
             let number = |it: &PersonVersion| it.entered.as_ref()?.household_number.clone();
             // Only a stored version can be indexed under a head whom it waits for.
             let waits = |it: &Listed| after.links.iter().all(|link| link.person != it.head);
@@ -302,6 +316,7 @@ impl Family<'_> {
             }
             if let Some(entered) = &mut after.entered {
                 entered.is_derived = is_derived;
+                entered.is_confirmation = at == 0 && self.has_confirmed;
             }
             if is_derived && is_correction && self.given > 0 {
                 // The reason is about another person, whose record a reader may not see.

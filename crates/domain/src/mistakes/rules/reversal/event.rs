@@ -446,6 +446,7 @@ impl Party {
         let (Some(before), Some(made)) = (&self.before.entered, &self.made.entered) else {
             return;
         };
+        self.next.restore_assumed(&self.before, &self.made);
         let has_same_form = self.next.data.household == self.before.data.household;
         let now = self.next.entered_mut();
         undo(&mut now.listed, &before.listed, &made.listed);

@@ -180,7 +180,7 @@ fn check_users(work: &Work<'_>, party: &Party, item: Item) -> Result<(), Stop> {
 fn finish(work: &Work<'_>, mut event: Event, date: Option<DeathDate>) -> Result<Change, Stop> {
     let party = &mut event.parties[0];
     let (items, current) = (items(party), party.stored[0].clone());
-    if items.is_empty() {
+    if items.is_empty() && !party.made.is_confirmation() {
         return Err(RevertRule::NoEvent.into());
     }
     // Of the dated changes that remain, the latest gives the value.

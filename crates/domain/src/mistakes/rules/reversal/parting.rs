@@ -454,6 +454,8 @@ fn correction_of(
             since: party.date(),
             data,
             reason,
+            confirm: Vec::new(),
+            assumed: Vec::new(),
         }))
     }))
 }

@@ -1,5 +1,5 @@
-//! Lays a row's values over stored ones. An empty, less precise or differently typed value changes
-//! nothing.
+//! Lays a row's values over stored ones. A value that is empty, or that the stored one implies in
+//! any spelling, changes nothing.
 
 use super::GENERATED_HOUSEHOLD;
 use super::likeness::{is_same_name, is_same_text};
@@ -99,31 +99,7 @@ impl<'a> Overlay<'a> {
     }
 
     fn place(&self, stored: &mut Place, row: &Place) {
-        let has_units = (row.province.is_none() || row.province == stored.province)
-            && (row.district.is_none() || row.district == stored.district)
-            && (row.ward.is_none() || row.ward == stored.ward);
-        // A list may name the units of before or after a reform.
-        let lies_in = || match row.ward {
-            Some(_) => self.units.is_same_commune(stored, row),
-            None => (self.units.of(row).next()).is_some_and(|it| self.units.lies_in(stored, it)),
-        };
-        let is_same_country = match row.country {
-            Some(_) if row.is_abroad() => row.country == stored.country,
-            Some(_) => !stored.is_abroad(),
-            None => true,
-        };
-        if !is_same_country || !has_units && !lies_in() {
-            stored.clone_from(row);
-        } else if let Some(new) = &row.detail {
-            let says_less = |old: &str| {
-                is_same_text(old, new.as_str())
-                    || addresses_agree(old, new.as_str())
-                        && fold(new.as_str()).len() < fold(old).len()
-            };
-            if !stored.detail.iter().any(|it| says_less(it.as_str())) {
-                stored.detail = Some(new.clone());
-            }
-        }
+        place(self.units, stored, row);
     }
 
     fn is_same_stay(&self, [stored, row]: [&Option<TemporaryStay>; 2]) -> bool {
@@ -134,6 +110,33 @@ impl<'a> Overlay<'a> {
                 && new.from().is_none_or(|it| Some(it) == old.from())
                 && new.until().is_none_or(|it| Some(it) == old.until())
         })
+    }
+}
+
+pub(super) fn place(units: UnitsOn<'_>, stored: &mut Place, row: &Place) {
+    let has_units = (row.province.is_none() || row.province == stored.province)
+        && (row.district.is_none() || row.district == stored.district)
+        && (row.ward.is_none() || row.ward == stored.ward);
+    // A list may name the units of before or after a reform.
+    let lies_in = || match row.ward {
+        Some(_) => units.is_same_commune(stored, row),
+        None => (units.of(row).next()).is_some_and(|it| units.lies_in(stored, it)),
+    };
+    let is_same_country = match row.country {
+        Some(_) if row.is_abroad() => row.country == stored.country,
+        Some(_) => !stored.is_abroad(),
+        None => true,
+    };
+    if !is_same_country || !has_units && !lies_in() {
+        stored.clone_from(row);
+    } else if let Some(new) = &row.detail {
+        let says_less = |old: &str| {
+            is_same_text(old, new.as_str())
+                || addresses_agree(old, new.as_str()) && fold(new.as_str()).len() < fold(old).len()
+        };
+        if !stored.detail.iter().any(|it| says_less(it.as_str())) {
+            stored.detail = Some(new.clone());
+        }
     }
 }
 
