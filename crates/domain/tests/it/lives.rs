@@ -10,6 +10,7 @@ mod entries;
 mod events;
 mod family;
 mod feeds;
+pub(crate) mod lists;
 mod past;
 mod reversals;
 mod town;
@@ -284,6 +285,7 @@ impl History {
                 let earlier = CalendarDate::new(today.year(), today.month() - 1, 25).unwrap();
                 past::check(view, &town, earlier, false, verdict);
                 past::check(view, &town, today, true, verdict);
+                lists::check(view, &town, verdict);
             }
             if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
             {
