@@ -186,6 +186,8 @@ features! {
     NamesakeHeads: RELEASE_0_5, Enabled;
     /// A reversal reopens what its event closed, and flags the records that it may not restore.
     CheckedReversals: RELEASE_0_5, Enabled;
+    /// A record keeps which values were only assumed, and a correction can confirm them.
+    ValueOrigins: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -14,6 +14,7 @@ mod marriages;
 mod members;
 mod nationality;
 mod neighbours;
+mod origin;
 mod parents;
 
 pub(crate) use lifted::may_have_met_limit;
@@ -58,6 +59,8 @@ pub(crate) struct Family<'a> {
     queue: VecDeque<At>,
     /// Records that need a version even if their derived values stay.
     restated: Vec<At>,
+    /// The command has confirmed an inferred value of its first record.
+    has_confirmed: bool,
 }
 
 /// Adds the effects of a command on families, or refuses a value that the derivation overrules.
@@ -144,6 +147,7 @@ impl<'a> Family<'a> {
             open: Vec::new(),
             queue: VecDeque::new(),
             restated: Vec::new(),
+            has_confirmed: false,
         }
     }
 
