@@ -5,4 +5,5 @@ pub mod drafts;
 pub(crate) mod readers;
 pub(crate) mod rules;
 
+pub use readers::claims::{Claim, ClaimedRelative, Comparer, NamePart, identifies};
 pub use readers::feed::{Coverage, EventLog, Notice, Step, Subscriber};

@@ -7,6 +7,7 @@
 //! area: then the unit is followed to what has become of it.
 
 mod area;
+mod claimed;
 pub(crate) mod editions;
 mod first;
 mod latest;

@@ -1,5 +1,7 @@
 //! The one resolver that names a place, for every page, document, card and export.
 
+use std::borrow::Cow;
+
 use super::UnitsOn;
 use crate::{AreaCode, CalendarDate, Place};
 
@@ -18,20 +20,32 @@ pub struct NamedPlace<'a> {
     pub successors: Vec<Named<'a>>,
 }
 
+impl UnitsOn<'_> {
+    /// A place with the parent that it needs to keep its meaning, and the list it was written by.
+    pub(super) fn as_written(
+        self,
+        place: &Place,
+        day: Option<CalendarDate>,
+    ) -> (Cow<'_, Place>, Self) {
+        let dated = day.and_then(|day| self.disambiguated(place, day));
+        let place = dated.map_or(Cow::Borrowed(place), Cow::Owned);
+        // Codes that were not valid together on that day come from another list.
+        let then = day.map(|day| self.of_day(day)).filter(|then| {
+            let mut findings = Vec::new();
+            then.findings(&place, "", &mut findings);
+            findings.is_empty()
+        });
+        (place, then.unwrap_or(self))
+    }
+}
+
 impl<'a> NamedPlace<'a> {
     /// Resolves a place that was recorded on `day`. Without a day, its codes have their newest
     /// meaning.
     #[must_use]
     pub fn of(list: UnitsOn<'a>, place: &Place, day: Option<CalendarDate>) -> Self {
-        let dated = day.and_then(|day| list.disambiguated(place, day));
-        let place = dated.as_ref().unwrap_or(place);
-        // Codes that were not valid together on that day come from another list.
-        let then = day.map(|day| list.of_day(day)).filter(|then| {
-            let mut findings = Vec::new();
-            then.findings(place, "", &mut findings);
-            findings.is_empty()
-        });
-        let then = then.unwrap_or(list);
+        let (dated, then) = list.as_written(place, day);
+        let place = &*dated;
         let mut recorded = then.written(place);
         recorded.reverse();
         let others = list.parts_since(place, then.now);

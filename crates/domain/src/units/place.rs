@@ -8,11 +8,11 @@ use crate::values::date::CalendarDate;
 use crate::values::places::{AreaCode, Place, ProvinceCode};
 
 /// How the codes of a place are read.
-struct Reading {
+pub(super) struct Reading {
     /// The smallest of them that is known.
-    unit: AreaCode,
+    pub(super) unit: AreaCode,
     /// The newest edition until now by which it fits together with as many of the others as ever did, the smaller ones first.
-    edition: Edition,
+    pub(super) edition: Edition,
     /// Those that did not fit.
     others: [Option<AreaCode>; 3],
     /// In units of this level and below the place does not lie: it names one that no list has, or none of that time.
@@ -20,7 +20,7 @@ struct Reading {
 }
 
 /// The codes that a place names, from the province down.
-fn named(place: &Place) -> [Option<AreaCode>; 3] {
+pub(super) fn named(place: &Place) -> [Option<AreaCode>; 3] {
     [
         place.province.map(AreaCode::Province),
         place.district.map(AreaCode::District),
@@ -29,7 +29,7 @@ fn named(place: &Place) -> [Option<AreaCode>; 3] {
 }
 
 impl<'a> UnitsOn<'a> {
-    fn read(self, place: &Place) -> Option<Reading> {
+    pub(super) fn read(self, place: &Place) -> Option<Reading> {
         let units = self.units;
         let mut codes: [Option<AreaCode>; 3] = [None; 3];
         let mut bound = codes.len();

@@ -1,14 +1,24 @@
 //! Compares addresses as people write them.
 
 use crate::fold;
+use crate::values::Agreement;
 
 /// Whether two texts can be the same address. One may leave out the start or end of the other.
 #[must_use]
 pub fn addresses_agree(one: &str, other: &str) -> bool {
-    one == other || fold(one) == fold(other) && one.contains('/') == other.contains('/') || {
-        let (one, other) = (words(one), words(other));
-        one.contains(&other) || other.contains(&one)
+    compare_addresses(one, other) != Agreement::Contradicted
+}
+
+/// Two spellings of the same words match. A text that is only a part of the other is undecided.
+pub(crate) fn compare_addresses(one: &str, other: &str) -> Agreement {
+    if one == other || fold(one) == fold(other) && one.contains('/') == other.contains('/') {
+        return Agreement::Matches;
     }
+    let (one, other) = (words(one), words(other));
+    if one == other && !one.is_empty() {
+        return Agreement::Matches;
+    }
+    Agreement::at_best_undecided(one.contains(&other) || other.contains(&one))
 }
 
 /// Returns each significant word between spaces, folded and without leading zeros.

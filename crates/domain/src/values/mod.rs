@@ -1,6 +1,7 @@
 //! Validated value types: text, names, dates, places and identifiers.
 
 pub(crate) mod address;
+pub(crate) mod agreement;
 pub(crate) mod codes;
 pub(crate) mod contact;
 pub(crate) mod date;
@@ -18,4 +19,5 @@ pub(crate) mod spelling;
 pub(crate) mod text;
 
 pub use address::addresses_agree;
+pub use agreement::Agreement;
 pub use faults::{Argument, Fault, FaultReason, ReasonRow};

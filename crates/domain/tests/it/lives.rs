@@ -5,6 +5,7 @@
 //! the laws that contain its text.
 
 mod agency;
+mod claims;
 mod counts;
 mod entries;
 mod events;
@@ -284,6 +285,7 @@ impl History {
                 let earlier = CalendarDate::new(today.year(), today.month() - 1, 25).unwrap();
                 past::check(view, &town, earlier, false, verdict);
                 past::check(view, &town, today, true, verdict);
+                claims::check(view, &town, today, verdict);
             }
             if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
             {

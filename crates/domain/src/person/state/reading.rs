@@ -54,8 +54,6 @@ pub enum DoubtCause {
     MarriageDisputed,
     /// The PIN is due for replacement.
     PinDue,
-    /// A claim names one successor of a split ward, and no office has settled the address.
-    UnsettledWard,
 }
 
 /// A registered person whom a field names.

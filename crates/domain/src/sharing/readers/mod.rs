@@ -1,3 +1,4 @@
-//! What is worked out for subscribers outside the log.
+//! What is worked out for other bodies outside the log.
 
+pub(crate) mod claims;
 pub(crate) mod feed;
