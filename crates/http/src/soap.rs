@@ -122,6 +122,7 @@ async fn find(
         let covers = |field: &str| it.released.iter().chain(&it.verified).any(|it| it == field);
         (it.identity_required || covers("name") && covers("birth_date"))
             && (query.claimed.is_none() || covers("cmnd"))
+            && (query.claimed_life_status == 0 || covers("life_status"))
     });
     let text = "MaDVC is not a purpose of your organisation, or does not cover the given fields";
     is_allowed

@@ -137,10 +137,15 @@ pub(crate) fn spelling(name: &str) -> String {
     PersonName::spelling(Text::<200>::new(name).as_ref().map_or(name, Text::as_str))
 }
 
-/// The field that holds an attribute. `uin` has none.
-pub(crate) fn field(name: &str) -> Option<SharedField> {
+/// The field of the person's data that holds an attribute.
+pub(crate) fn person_field(name: &str) -> Option<PersonField> {
     let found = TABLE.iter().find(|it| it.0 == name);
-    let found = found.and_then(|(_, entry)| entry.field.info().shared);
+    found.map(|(_, entry)| entry.field)
+}
+
+/// The field by which a purpose covers an attribute. `uin` has none.
+pub(crate) fn field(name: &str) -> Option<SharedField> {
+    let found = person_field(name).and_then(|it| it.info().shared);
     found.or((name == "lifeStatus").then_some(SharedField::LifeStatus))
 }
 

@@ -2,10 +2,12 @@
 
 use axum::http::header;
 use axum::response::IntoResponse as _;
+use banyan_domain::values::Agreement;
 use banyan_wire::v1;
 use serde_json::{Value, json};
 
 use crate::attributes::{self, Attributes};
+use crate::claims::verdict;
 use crate::error::Error;
 use crate::expression::Expression;
 use crate::lookup::{REPLACED_UIN, require_known};
@@ -98,8 +100,11 @@ async fn compare(request: &Request) -> Reply {
     let failed = expressions
         .iter()
         .zip(results)
-        .filter(|it| it.1 != Some(true));
-    let failed = failed.map(|(it, result)| json!({"attributeName": it.attribute_name, "errorCode": u8::from(result.is_some())}));
+        .filter(|it| it.1 != Agreement::Matches);
+    let failed = failed.map(|(it, outcome)| {
+        let code = u8::from(outcome == Agreement::Contradicted);
+        json!({"attributeName": it.attribute_name, "errorCode": code})
+    });
     reply::json(&failed.collect::<Value>())
 }
 
@@ -107,7 +112,7 @@ async fn verify(request: &Request) -> Reply {
     let expressions = request.expressions()?;
     require_known(&expressions)?;
     let results = request.check(request.path("uin"), &expressions).await?;
-    reply::json(&results.iter().all(|it| *it == Some(true)))
+    verdict(&results, |it| reply::json(&(it == Agreement::Matches)))
 }
 
 async fn document(request: &Request) -> Reply {

@@ -1,4 +1,4 @@
-//! Comparisons of an attribute with a value.
+//! Expressions, and how they filter a search. Claims about a person go through [`crate::claims`].
 
 use std::cmp::Ordering;
 

@@ -3,6 +3,7 @@
 //! Implements the Open Standards Identity API, Copyright © Secure Identity Alliance (2022).
 
 mod attributes;
+mod claims;
 mod cms;
 mod data_access;
 mod drafts;

@@ -3,10 +3,13 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::sharing::directory::SharedField;
-use banyan_domain::{PersonId, Pin, Role, fold};
+use banyan_domain::values::Agreement;
+use banyan_domain::{PersonId, PersonRef, Pin, Role};
+use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
+use crate::claims::Shown;
 use crate::error::{Error, Result};
 use crate::expression::{Expression, Operator};
 use crate::request::Request;
@@ -89,30 +92,22 @@ impl Request {
         known
     }
 
-    /// Whether each expression holds, or `None` if its attribute is unknown or has no value.
+    /// The outcome of each expression. One about an unknown attribute is undecided.
     pub(crate) async fn check(
         &self,
         uin: &str,
         expressions: &[Expression],
-    ) -> Result<Vec<Option<bool>>> {
-        Pin::parse(uin).map_err(|rule| Error::invalid("uin", rule))?;
+    ) -> Result<Vec<Agreement>> {
+        let pin = Pin::parse(uin).map_err(|rule| Error::invalid("uin", rule))?;
         validate(expressions)?;
-        let judge = |it: &Expression, known: &Attributes| {
-            known
-                .contains_key(&it.attribute_name)
-                .then(|| it.holds(known))
-        };
         if !self.is_agency() {
             let person = self.by_uin(uin).await?;
-            let mut fields = expressions
-                .iter()
-                .filter_map(|it| attributes::field(&it.attribute_name));
-            if fields.any(|field| person.withheld.iter().any(|it| it == field.label())) {
+            if expressions.iter().any(|it| withholds(&person, it)) {
                 return Err(self
                     .refuse("outside the caller's area, only identity attributes can be checked"));
             }
             let known = self.flagged(uin, attributes::of(&person));
-            return Ok(expressions.iter().map(|it| judge(it, &known)).collect());
+            return self.judge_for_office(&person, &known, expressions);
         }
         let entry = self.granted_purpose().await?;
         let purpose = entry.purpose.unwrap_or_default();
@@ -126,41 +121,49 @@ impl Request {
             },
         )?;
         narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
-        // The service compares what it does not release.
+        // `judge` relies on these being released, so the query must fail if they no longer are.
+        query.fields.retain(|it| purpose.released.contains(it));
+        query.only_fields = query.fields.is_empty();
+        // The query itself compares what it does not release.
         let unreleased = |it: &Expression| {
             attributes::field(&it.attribute_name)
                 .filter(|field| !purpose.released.iter().any(|it| it == field.label()))
         };
-        let mut matched = self.claim(
+        let identified = self.claim(
             &mut query,
             expressions.iter().filter(|it| unreleased(it).is_some()),
         )?;
         let mut response = self.call(query).await?;
-        matched.retain(|it| !response.under_review.contains(it));
-        matched.append(&mut response.matched);
-        let known = self.flagged(uin, released(uin, response));
-        let folded = entry.terms.is_some_and(|it| it.fold_names).then(|| {
-            let fold = |name: &String| (name.clone(), fold(attributes::text(&known, name)).into());
-            known.keys().map(fold).collect::<Attributes>()
-        });
-        let is_plain_name = |it: &Expression| {
-            it.attribute_name.ends_with("Name") && it.value.as_str().is_some_and(str::is_ascii)
+        response.matched.extend(identified);
+        let verified = Vec::from_iter(
+            (expressions.iter()).map(|it| Some(response.agreement(unreleased(it)?.label()))),
+        );
+        let shown = Shown {
+            whose: PersonRef::Pin(pin),
+            known: &self.flagged(uin, released(uin, response)),
+            covers: &|it| unreleased(it).is_none(),
+            fold_names: entry.terms.is_some_and(|it| it.fold_names),
         };
-        let result = |it| match unreleased(it) {
-            Some(field) => Some(matched.iter().any(|it| it == field.label())),
-            None => match &folded {
-                Some(folded) if is_plain_name(it) => {
-                    let claim = Expression {
-                        attribute_name: it.attribute_name.clone(),
-                        operator: it.operator,
-                        value: it.value.as_str().map(fold).into(),
-                    };
-                    judge(&claim, folded)
-                }
-                _ => judge(it, &known),
-            },
+        let outcomes = verified.into_iter().zip(self.judge(&shown, expressions)?);
+        Ok(Vec::from_iter(
+            outcomes.map(|(verified, judged)| verified.unwrap_or(judged)),
+        ))
+    }
+
+    fn judge_for_office(
+        &self,
+        person: &v1::PersonVersion,
+        known: &Attributes,
+        expressions: &[Expression],
+    ) -> Result<Vec<Agreement>> {
+        let record = PersonRef::Record(PersonId(person.person_id));
+        let shown = Shown {
+            whose: Pin::parse(&person.pin).map_or(record, PersonRef::Pin),
+            known,
+            covers: &|it| !withholds(person, it),
+            fold_names: false,
         };
-        Ok(expressions.iter().map(result).collect())
+        self.judge(&shown, expressions)
     }
 
     /// Adds claims to a query. Returns the fields that the query's identity already checks.
@@ -256,14 +259,24 @@ impl Request {
                 "too many candidates; give fullName and dateOfBirth",
             ));
         }
-        let mut found = Vec::new();
-        for person in response.persons {
-            let known = attributes::of(&person);
-            if expressions.iter().all(|it| it.holds(&known)) {
-                found.extend(self.alias(person.person_id)?.map(|id| (id, person)));
+        let size = Size::Records(response.persons.len() * expressions.len());
+        let filter = || -> Result<_> {
+            let mut found = Vec::new();
+            for person in response.persons {
+                let known = attributes::of(&person);
+                let outcomes = self.judge_for_office(&person, &known, expressions)?;
+                // A search also finds a record by a value that is in doubt.
+                let fits = |(it, outcome): (&Expression, Agreement)| match outcome {
+                    Agreement::Undecided => it.holds(&known),
+                    decided => decided == Agreement::Matches,
+                };
+                if expressions.iter().zip(outcomes).all(fits) {
+                    found.extend(self.alias(person.person_id)?.map(|id| (id, person)));
+                }
             }
-        }
-        Ok(found)
+            Ok(found)
+        };
+        self.service.compute(self.actor(), size, filter).await
     }
 
     /// The purpose in the header, or the organisation's only one. The query checks it.
@@ -318,6 +331,11 @@ impl Request {
             ..Default::default()
         })
     }
+}
+
+fn withholds(person: &v1::PersonVersion, expression: &Expression) -> bool {
+    attributes::field(&expression.attribute_name)
+        .is_some_and(|field| person.withheld.iter().any(|it| it == field.label()))
 }
 
 /// Asks only for the fields of these attributes, because the access record lists all that return.

@@ -1,10 +1,12 @@
 //! The Third Party service.
 
+use banyan_domain::values::Agreement;
 use banyan_wire::v1;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::attributes::{self, Attributes};
+use crate::claims::verdict;
 use crate::cms::biometrics::{Biometric, probe};
 use crate::error::{Error, Result};
 use crate::expression::Expression;
@@ -76,27 +78,23 @@ async fn verify(request: &Request) -> Reply {
         .await?
         .biometric_data
         .is_some();
-    let matched = if has_prints {
-        verify_prints(request).await?
+    let outcomes = if has_prints {
+        vec![Agreement::from(verify_prints(request).await?)]
     } else {
         let expressions = Expression::equalities(request.json::<AttributeSet>()?.biographic_data)?;
         require_known(&expressions)?;
-        let results = request.check(uin(request)?, &expressions).await?;
-        results.iter().all(|it| *it == Some(true))
+        request.check(uin(request)?, &expressions).await?
     };
-    let (code, message) = if matched {
-        (
-            0,
-            if request.current_uin.get().is_some() {
-                "Match; the UIN has been replaced"
-            } else {
-                "Match"
-            },
-        )
-    } else {
-        (1, "No match")
-    };
-    reply::json(&json!({"verificationCode": code, "verificationMessage": message}))
+    verdict(&outcomes, |outcome| {
+        let is_replaced = request.current_uin.get().is_some();
+        let (code, message) = match outcome {
+            Agreement::Matches if is_replaced => (0, "Match; the UIN has been replaced"),
+            Agreement::Matches => (0, "Match"),
+            Agreement::Undecided => (1, "Cannot be decided"),
+            Agreement::Contradicted => (1, "No match"),
+        };
+        reply::json(&json!({"verificationCode": code, "verificationMessage": message}))
+    })
 }
 
 async fn verify_prints(request: &Request) -> Result<bool> {

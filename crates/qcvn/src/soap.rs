@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::sharing::directory::SharedField;
-use banyan_domain::values::Fault as ElementFault;
+use banyan_domain::values::{Agreement, Fault as ElementFault};
 use banyan_domain::{BirthDate, Cmnd, PersonName, Pin};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
@@ -17,7 +17,7 @@ const SERVICE: &str = "http://dancuquocgia.bca";
 const EXTENSIONS: &str = "urn:banyan:qcvn109";
 
 /// The elements of a request, with their maximum lengths in characters.
-const FIELDS: [(&str, usize); 11] = [
+const FIELDS: [(&str, usize); 12] = [
     ("MaYeuCau", 40),
     ("MaDVC", 64),
     ("MaTichHop", 20),
@@ -29,6 +29,7 @@ const FIELDS: [(&str, usize); 11] = [
     ("SoCMND", 9),
     ("HoVaTen", 200),
     ("NgayThangNamSinh", 10),
+    ("LifeStatus", 8),
 ];
 
 /// The service description, for an endpoint at `address`.
@@ -161,7 +162,7 @@ impl Request {
     /// The response envelope. `answer` is `None` if nobody matches.
     #[must_use]
     pub fn respond(&self, answer: Option<&v1::QueryPersonResponse>) -> String {
-        // The standard cannot mark a doubt, so a doubted value is neither released nor confirmed.
+        // The body cannot mark a doubt, so a doubted value is neither released nor confirmed.
         let answer = answer
             .cloned()
             .map(v1::QueryPersonResponse::without_doubted);
@@ -204,8 +205,17 @@ impl Request {
         if let Some(current) = current.filter(|_| found.is_some_and(|it| it.replaced)) {
             context += &leaf("ReplacedBy", current);
         }
+        // A wrong claim is a plain no. Clients of an older WSDL ignore an unknown attribute.
+        let is_wrong = |it: &v1::QueryPersonResponse| {
+            let mut claims = it.mismatched.iter();
+            claims.any(|field| it.agreement(field) == Agreement::Contradicted)
+        };
+        let doubts = (answer.as_ref())
+            .filter(|it| !it.under_review.is_empty() && !is_wrong(it))
+            .map(|it| format!(r#" UnderReview="{}""#, it.under_review.join(" ")))
+            .unwrap_or_default();
         envelope(
-            format!(r#"<Context xmlns="{EXTENSIONS}">{context}</Context>"#),
+            format!(r#"<Context xmlns="{EXTENSIONS}"{doubts}>{context}</Context>"#),
             body,
         )
     }
@@ -267,7 +277,18 @@ fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, Ele
             "must be a date: yyyy-mm-dd, yyyymmdd or yyyy",
         )
     })?;
+    let life_status = match fields.get("LifeStatus").copied() {
+        None => v1::LifeStatus::Unspecified,
+        Some("alive") => v1::LifeStatus::Alive,
+        Some("deceased") => v1::LifeStatus::Deceased,
+        Some("missing") => v1::LifeStatus::Missing,
+        Some(_) => {
+            let rule = "must be alive, deceased or missing";
+            return Err(ElementFault::new("LifeStatus", rule));
+        }
+    };
     Ok(v1::QueryPersonRequest {
+        claimed_life_status: life_status.into(),
         purpose: required("MaDVC")?.into(),
         pin: pin.into(),
         name: Some(v1::PersonName {

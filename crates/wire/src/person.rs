@@ -3,6 +3,7 @@
 //! Reading gathers every fault, each with the dotted path of its field; messages say the rule and never the value. An
 //! absent place means an empty one, an empty text a value that is not given.
 
+mod claim;
 mod data;
 mod redact;
 pub(crate) mod revision;
@@ -17,6 +18,7 @@ use banyan_domain::{
     ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text, WardCode,
 };
 
+pub use claim::claim_from_wire;
 pub(crate) use data::read_person_data;
 pub use data::{birth_data, person_data_to_wire, places_mut, slot, take_birth};
 pub use redact::with_fields;

@@ -54,9 +54,14 @@ pub(crate) fn released(
     }
     let card = word(response.card().as_str_name(), "CARD_VALIDITY_");
     rows.row("card", &card.replace('_', " "));
+    let (undecided, wrong): (Vec<_>, Vec<_>) =
+        (response.mismatched.iter().cloned()).partition(|it| response.under_review.contains(it));
+    let mut doubted = response.under_review.clone();
+    doubted.retain(|it| !undecided.contains(it));
     rows.row("matches", &response.matched.join(", "));
-    rows.row("does not match", &response.mismatched.join(", "));
-    rows.row("UNDER REVIEW", &response.under_review.join(", "));
+    rows.row("does not match", &wrong.join(", "));
+    rows.row("cannot be decided", &undecided.join(", "));
+    rows.row("UNDER REVIEW", &doubted.join(", "));
     rows.text()
 }
 

@@ -7,7 +7,7 @@ use super::api::{
     Api, BANK, CENTRE, SECOND, WARD, data, day, eventually, ha_noi, name, vinh, with,
 };
 
-fn query(api: &Api, more: Value) -> (u16, Value) {
+pub(crate) fn query(api: &Api, more: Value) -> (u16, Value) {
     api.post(
         BANK,
         "/persons/query",
@@ -17,8 +17,14 @@ fn query(api: &Api, more: Value) -> (u16, Value) {
 
 /// Asks whether a PIN is that of Đổi, born on 5 May 1976.
 fn verify_by_soap(api: &Api, pin: &str) -> String {
+    claim_by_soap(api, pin, "")
+}
+
+/// [`verify_by_soap`] with more elements in the request.
+pub(crate) fn claim_by_soap(api: &Api, pin: &str, elements: &str) -> String {
     let envelope = include_str!("../../../fuzz/inputs/xml/valid-request.xml")
         .replace("040190012345", pin)
+        .replace("<HoVaTen>", &format!("{elements}<HoVaTen>"))
         .replace(">tax<", ">bank<")
         .replace("Lô Thị An", "Tạ Đình Đổi")
         .replace("1990-11-03", "1976-05-05");

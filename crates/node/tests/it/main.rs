@@ -17,6 +17,7 @@ mod biometrics;
 mod calls;
 mod cards;
 mod certificates;
+mod claims;
 mod cluster;
 mod compatibility;
 mod config;

@@ -80,10 +80,11 @@ pub struct Released {
     life_status: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     death_date: Option<String>,
-    /// Fields that the registry does not vouch for. `pin` stands for the whole record.
+    /// Fields that the registry does not vouch for, and claims that it cannot decide. `pin` stands
+    /// for the whole record.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     under_review: Vec<String>,
-    /// Whether each claimed field agrees with the record.
+    /// Whether each claim is confirmed. `false` means wrong only if the field is not under review.
     verified: BTreeMap<String, bool>,
     /// The PIN in the request is no longer the person's.
     replaced: bool,

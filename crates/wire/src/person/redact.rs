@@ -2,6 +2,7 @@
 
 use banyan_domain::PersonVersion;
 use banyan_domain::law::policy::Fields;
+use banyan_domain::values::Agreement;
 
 use super::{person_version_to_wire, select};
 use crate::v1;
@@ -17,6 +18,15 @@ pub fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion
 }
 
 impl v1::QueryPersonResponse {
+    /// The outcome of the claim about a field.
+    #[must_use]
+    pub fn agreement(&self, field: &str) -> Agreement {
+        if self.under_review.iter().any(|it| it == field) {
+            return Agreement::Undecided;
+        }
+        self.matched.iter().any(|it| it == field).into()
+    }
+
     /// Removes the values under review, for a format that cannot mark them.
     #[must_use]
     pub fn without_doubted(mut self) -> Self {

@@ -2,6 +2,7 @@
 
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::sharing::identifies;
 use banyan_domain::values::Fault;
 use banyan_domain::{
     BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, VersionNumber, View, ViewFault,
@@ -96,11 +97,10 @@ impl Identity {
         let Some(holder) = holder else {
             return Ok((Vec::new(), None));
         };
-        let is_named = |name| names_match(&holder.data.name, name, purpose.terms.fold_names);
+        let (name, fold_names) = (self.name.as_ref(), purpose.terms.fold_names);
         let matches = !reading.read(|view| view.is_withdrawn(&holder))?
             && holder.pin.is_some()
-            && self.name.as_ref().is_none_or(is_named)
-            && self.born.is_none_or(|born| holder.data.birth_date == born);
+            && identifies(&holder.data, name, self.born, fold_names);
         Ok((vec![holder.person], matches.then_some(holder)))
     }
 
@@ -128,11 +128,6 @@ pub(crate) fn own_record(
         }
     }
     Ok(person.person)
-}
-
-/// With `fold`, a name that has no diacritics at all matches. One with wrong ones never does.
-pub(super) fn names_match(held: &PersonName, given: &PersonName, fold: bool) -> bool {
-    held.is_spelling_of(given) || fold && given.full().is_ascii() && held.folded() == given.folded()
 }
 
 pub(crate) fn not_released() -> ErrorDetail {

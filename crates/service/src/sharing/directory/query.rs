@@ -1,12 +1,13 @@
 //! An agency's query of one person under a purpose.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use banyan_domain::cards::{CardValidity, CardView as _, Serial};
 use banyan_domain::person::{Reading, read};
+use banyan_domain::sharing::Comparer;
 use banyan_domain::sharing::directory::SharedField;
-use banyan_domain::{CalendarDate, Cmnd, PersonId, PersonVersion, Pin, ViewFault};
+use banyan_domain::values::Agreement;
+use banyan_domain::{CalendarDate, PersonId, PersonVersion, Pin, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id;
 use banyan_wire::errors::Code;
@@ -15,7 +16,7 @@ use banyan_wire::person::{
 };
 use banyan_wire::v1::{ErrorDetail, QueryPersonRequest, QueryPersonResponse};
 
-use super::claims::{Claims, Rules, unsettled};
+use super::claims;
 use super::identity::{Identity, forbid, not_released};
 use super::usage::Used;
 use crate::cards::specimens;
@@ -42,7 +43,7 @@ pub(crate) async fn query_person(
     );
     let fields = request.fields.iter().map(|it| SharedField::parse(it));
     let fields: BTreeSet<_> = faults.take("fields", fields.collect()).unwrap_or_default();
-    let claims = Claims::parse(request, &mut faults);
+    let claims = claims::parse(request, &mut faults);
     let issued = request.card.and_then(|it| it.issued);
     let issued = issued.and_then(|it| faults.take_all(date_from_wire(&it, "card.issued")));
     faults.none(())?;
@@ -55,7 +56,7 @@ pub(crate) async fn query_person(
         identity.is_allowed(it)
             && (request.card.is_none() || it.terms.card_status)
             && (request.only_fields || fields.is_subset(&it.released))
-            && claims.0.iter().all(|(field, _)| covers(field))
+            && claims.iter().all(|(field, _)| covers(field))
     });
     let Some(purpose) = purpose else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
@@ -73,7 +74,7 @@ pub(crate) async fn query_person(
     };
 
     let today = service.reading_day(&reading);
-    let mut facts = reading.read(|view| read(view, &person, today))?;
+    let facts = reading.read(|view| read(view, &person, today))?;
     let mut fields = if fields.is_empty() && !request.only_fields {
         purpose.released.clone()
     } else {
@@ -86,23 +87,22 @@ pub(crate) async fn query_person(
         response.replaced = request.cmnd.is_empty();
         access.released.push("pin");
     }
-    let current_pins = reading.read(|view| claimed_numbers(view, request, &mut facts.record))?;
-    let units = reading.units()?;
-    let doubts = reading.read(|view| unsettled(view, units, &facts.record, request))?;
-    facts.doubts.extend(doubts);
-    let rules = Rules {
-        facts: &facts,
-        units,
-        current_pins: &current_pins,
-        fold_names: purpose.terms.fold_names,
-    };
-    for (field, check) in &claims.0 {
-        let is_doubted = facts.doubts(field.label());
-        if !is_doubted && check(&facts.record, rules) {
-            response.matched.push(field.label().into());
-        } else {
-            response.mismatched.push(field.label().into());
+    let mut undecided = BTreeSet::new();
+    for (field, claim) in &claims {
+        let outcome = reading.read(|view| {
+            let comparer = Comparer {
+                view,
+                facts: &facts,
+                day: today,
+                fold_names: purpose.terms.fold_names,
+            };
+            comparer.compare(claim)
+        })?;
+        match outcome {
+            Agreement::Matches => response.matched.push(field.label().into()),
+            _ => response.mismatched.push(field.label().into()),
         }
+        undecided.extend((outcome == Agreement::Undecided).then(|| field.label().to_owned()));
         if !access.checked.contains(&field.label()) {
             access.checked.push(field.label());
         }
@@ -117,34 +117,12 @@ pub(crate) async fn query_person(
         (response.card, response.card_expires) = (validity.code(), expires.map(date_to_wire));
         access.released.push("card_status");
     }
-    response.under_review = facts.under_review([labels(&fields), identity.checked()].concat());
+    // One list for every cause, so that a purpose cannot tell a doubt from a missing value.
+    undecided.extend(facts.under_review([labels(&fields), identity.checked()].concat()));
+    response.under_review = undecided.into_iter().collect();
     let access = access.naming(relatives(&facts, &fields));
     let response = |as_of| QueryPersonResponse { as_of, ..response };
     service.disclose(context, reading, access, response).await
-}
-
-/// Makes earlier numbers verify: puts the claimed CMND of a merged record into `person`, and returns
-/// each claimed relative's PIN with its holder's current one.
-fn claimed_numbers(
-    view: &ReadView,
-    request: &QueryPersonRequest,
-    person: &mut PersonVersion,
-) -> Result<Vec<(Pin, Option<Pin>)>, ViewFault> {
-    let Some(it) = &request.claimed else {
-        return Ok(Vec::new());
-    };
-    if let Ok(cmnd) = Cmnd::parse(&it.cmnd)
-        && view.get_by_cmnd(&cmnd)?.map(|it| it.person) == Some(person.person)
-    {
-        Arc::make_mut(&mut person.data).cmnd = Some(cmnd);
-    }
-    let relatives = [&it.father, &it.mother, &it.spouse, &it.legal_representative];
-    let pins = relatives
-        .into_iter()
-        .flatten()
-        .filter_map(|it| Pin::parse(&it.pin).ok());
-    pins.map(|pin| Ok((pin, view.get_by_pin(&pin)?.and_then(|it| it.pin))))
-        .collect()
 }
 
 /// The status and expiry of the person's card with this serial and issue date, where given, and
@@ -156,7 +134,10 @@ fn card(
     issued: Option<CalendarDate>,
     today: CalendarDate,
 ) -> Result<(CardValidity, Option<CalendarDate>, bool), ViewFault> {
-    let serial = banyan_wire::cards::given(serial).map(Serial);
+    // The document number is the end of the PIN, so only the issue date tells which card is meant.
+    let is_number_of = |pin: Pin| pin.as_str().get(3..) == Some(format!("{serial:09}").as_str());
+    let is_document_number = issued.is_some() && person.pin.is_some_and(is_number_of);
+    let serial = (serial != 0 && !is_document_number).then_some(Serial(serial));
     let file = match (serial, issued) {
         (None, None) => view.delivered_card(person.person)?,
         (None, Some(issued)) => view.card_issued_on(person, issued)?,

@@ -1,0 +1,114 @@
+//! Turns expressions into claims for the service's comparer, and its outcomes into responses.
+
+use axum::http::HeaderValue;
+use banyan_domain::PersonRef;
+use banyan_domain::sharing::{Claim, NamePart};
+use banyan_domain::values::Agreement;
+use banyan_wire::person::claim_from_wire;
+use banyan_wire::v1;
+
+use crate::attributes::{self, Attributes, LIFE_STATUSES};
+use crate::error::Result;
+use crate::expression::{Expression, Operator};
+use crate::reply::Reply;
+use crate::request::Request;
+
+/// A person whom this request has read.
+pub(crate) struct Shown<'a> {
+    pub(crate) whose: PersonRef,
+    pub(crate) known: &'a Attributes,
+    /// Whether the read covered an expression's field.
+    pub(crate) covers: &'a dyn Fn(&Expression) -> bool,
+    pub(crate) fold_names: bool,
+}
+
+/// The outcomes of an attribute by itself, and with the other claimed parts of its field.
+#[derive(Clone, Copy)]
+struct Compared {
+    alone: Agreement,
+    together: Agreement,
+}
+
+impl Request {
+    /// The outcome of each expression. One that the read did not cover is undecided.
+    pub(crate) fn judge(
+        &self,
+        person: &Shown<'_>,
+        expressions: &[Expression],
+    ) -> Result<Vec<Agreement>> {
+        let pairs = Vec::from_iter(expressions.iter().map(|it| {
+            let alone = claim(it, &[]).filter(|_| (person.covers)(it))?;
+            Some([alone, claim(it, expressions)?])
+        }));
+        let claims = Vec::from_iter(pairs.iter().flatten().flatten().cloned());
+        let outcomes = self
+            .service
+            .compare_released(&person.whose, &claims, person.fold_names)?;
+        let mut outcomes = outcomes.into_iter();
+        let compared = Vec::from_iter(pairs.iter().map(|pair| {
+            pair.as_ref()?;
+            let (alone, together) = (outcomes.next()?, outcomes.next()?);
+            Some(Compared { alone, together })
+        }));
+        let all = || expressions.iter().zip(compared.iter().copied());
+        // If one part accounts for the outcome of its field, the other parts keep their own.
+        let has_cause = |it: &Expression, outcome: Agreement| {
+            all().any(|(other, compared)| {
+                is_beside(it, other) && compared.is_some_and(|other| other.alone == outcome)
+            })
+        };
+        let outcomes = all().map(|(it, compared)| match compared {
+            // A range, or the UIN.
+            None if person.known.contains_key(&it.attribute_name) => it.holds(person.known).into(),
+            None => Agreement::Undecided,
+            Some(own) if it.operator == Operator::NotEqual => own.alone.negated(),
+            Some(own) if has_cause(it, own.together) => own.alone.max(own.together),
+            Some(own) => own.together,
+        });
+        Ok(outcomes.collect())
+    }
+}
+
+/// Whether `other` claims a part of the same place or relative.
+fn is_beside(one: &Expression, other: &Expression) -> bool {
+    let fields = (one.attribute_name.split_once('.')).zip(other.attribute_name.split_once('.'));
+    other.operator == Operator::Equal
+        && fields.is_some_and(|((one, _), (other, _))| one == other)
+        && attributes::is_known(&other.attribute_name)
+}
+
+/// The claim that an attribute has its value, with the parts of its field that are in `others`.
+fn claim(expression: &Expression, others: &[Expression]) -> Option<Claim> {
+    if !matches!(expression.operator, Operator::Equal | Operator::NotEqual) {
+        return None;
+    }
+    let text = expression.value.as_str()?;
+    let name_part = |part| Claim::NamePart(part, attributes::spelling(text));
+    Some(match expression.attribute_name.as_str() {
+        "firstName" => name_part(NamePart::Given),
+        "middleName" => name_part(NamePart::Middle),
+        "lastName" => name_part(NamePart::Family),
+        "lifeStatus" => Claim::LifeStatus(attributes::number(text, LIFE_STATUSES).unwrap_or(0)),
+        name => {
+            let field = attributes::person_field(name)?;
+            let parts = others.iter().filter(|it| is_beside(expression, it));
+            let parts = parts.chain([expression]);
+            let parts = parts.map(|it| (it.attribute_name.clone(), it.value.clone()));
+            let data = attributes::apply(v1::PersonData::default(), &parts.collect()).ok();
+            data.and_then(|mut it| claim_from_wire(&mut it, field, "").ok()?)
+                .unwrap_or(Claim::Impossible(field))
+        }
+    })
+}
+
+/// Answers a verification. OSIA has only yes and no, so a header marks a no that is undecided.
+pub(crate) fn verdict(outcomes: &[Agreement], reply: impl FnOnce(Agreement) -> Reply) -> Reply {
+    let worst = outcomes.iter().copied().min();
+    let worst = worst.unwrap_or(Agreement::Undecided);
+    let mut response = reply(worst)?;
+    if worst == Agreement::Undecided {
+        let headers = response.headers_mut();
+        headers.insert("banyan-undecided", HeaderValue::from_static("true"));
+    }
+    Ok(response)
+}
