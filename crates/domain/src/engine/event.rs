@@ -32,7 +32,8 @@ coded! {
         GuardianshipRegistered = 12 "GuardianshipRegistered",
         /// A guardianship has ended otherwise than by death.
         GuardianshipEnded = 13 "GuardianshipEnded",
-        /// Something has happened to somebody to whom the person is linked: a child was born, a spouse has died or returned.
+        /// The record follows another person's event, such as a spouse's death. The feed sends
+        /// this as the kind of change that it amounts to.
         KinChanged = 14 "KinChanged",
         /// A new number has taken the place of the old one, which leads to the person for ever.
         PinReestablished = 15 "PinReestablished",

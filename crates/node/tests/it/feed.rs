@@ -229,3 +229,35 @@ fn a_wedding_entered_after_a_death_has_its_own_date_and_raises_no_doubt() {
         json!([["2012-06-15", null, null], ["2012-06-15", null, null]])
     );
 }
+
+#[test]
+fn a_derived_change_is_sent_as_the_kind_that_it_amounts_to() {
+    let both = ["PersonCorrected", "PersonChanged"];
+    let family = ["spouse", "marital_status"];
+    for (kinds, released, expected) in [
+        (&both[..], &family[..], json!([[both[0]], [both[1]]])),
+        (&both[1..], &family[..], json!([[both[1]]])),
+        (&["KinChanged"][..], &family[1..], json!([["KinChanged"]])),
+        (&["MarriageEnded"][..], &family[..], json!([])),
+        (
+            &["PersonChanged", "KinChanged"][..],
+            &["name"][..],
+            json!([]),
+        ),
+    ] {
+        let api = Api::start(1, "");
+        let terms = json!({"customers_only": true, "listing_days": 365});
+        grant(&api, kinds, "all", released, terms);
+        let man = api.person(data("An", "1980-01-01", "male", &vinh()));
+        let woman = api.person(data("Hoà", "1980-01-01", "female", &vinh()));
+        let marriage = json!({"pin": man, "other_pin": woman, "date": "2012-06-15"});
+        api.accepts(CENTRE, "register_marriage", marriage);
+        let listing = json!({"purpose": "bank", "add": [{"pin": woman}]});
+        api.ok(BANK, "/customers/change", &listing);
+        correct(&api, &man, json!({"name": super::api::name("Ân")}));
+        dies(&api, &man, "deceased");
+        let events = read(&api, &mut json!("start"));
+        assert_eq!(members(&events, &["kind"]), expected, "{kinds:?}");
+        assert!(events.iter().all(|it| it["pin_only"].is_null()));
+    }
+}

@@ -4,6 +4,7 @@
 //! whatever keeps that copy true, whichever command caused it. Nothing is stored for this: whether
 //! a subscriber holds a person follows from the grant and the record's history.
 
+mod derived;
 mod notice;
 mod step;
 
@@ -197,12 +198,14 @@ impl Subscriber<'_> {
 
     fn bearing(&self, step: &Step) -> Read<Bearing> {
         let (before, after) = (step.before.as_ref(), &step.after);
-        let (all, mut made) = (step.revised(self.view)?, step.kinds());
+        let all = step.revised(self.view)?;
+        let mut made = step.kinds(self.view, self.released)?;
         let is_granted = |kind: &EventKind| self.kinds.contains(kind);
         let revised = Vec::from_iter(all.iter().copied().filter(|it| is_granted(&it.0)));
         // A marriage that is struck out is no divorce, nor the reverse a wedding.
         let is_undoing = after.provenance.command == CommandName::RevertEvent
             && step.event.kind != EventKind::DeathAnnulled
+            && !step.is_derived()
             && revised.len() < all.len()
             && revised.is_empty();
         made.retain(|it| is_granted(it) && !is_undoing);
@@ -277,7 +280,10 @@ impl Subscriber<'_> {
         }
         let changes = || {
             // A correction takes a value back, so a reader cannot leave it out.
-            let kind = step.event.kind;
+            let kind = match step.is_derived() {
+                true => step.derived_kind(),
+                false => step.event.kind,
+            };
             let is_declined = kind != EventKind::PersonCorrected && self.declined.contains(&kind);
             let is_needed = crosses || it.renumbers || !it.revised.is_empty();
             Ok(is_needed || !is_declined && step.changes(self.view, self.released)?)

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::law::policy::is_at_home;
-use banyan_domain::sharing::Coverage;
 use banyan_domain::sharing::directory::SharedField;
+use banyan_domain::sharing::{Coverage, Step};
 use banyan_domain::{
-    AreaCode, CalendarDate, EventKind, MemoryView, PersonId, PersonVersion, Pin, RelationshipRole,
-    View as _,
+    AreaCode, CalendarDate, Event, EventKind, MemoryView, PersonId, PersonVersion, Pin,
+    RelationshipRole, View as _, differing,
 };
 
 use super::events::Events;
@@ -19,6 +19,9 @@ pub(crate) const WITHHOLDS: &str = "the feed shows nothing that the grant withho
 /// The kinds that any grant gets, because they name no event in a life, or only its undoing.
 const NEUTRAL: &str = "PersonCorrected PersonChanged PinReestablished PinAllotted RecordsMerged \
     RecordsParted ListingEnded";
+
+/// The derived fields that a query always shows if they have a value.
+const ALWAYS_SHOWN: [&str; 4] = ["permanent_residence", "marital_status", "father", "mother"];
 
 /// An event, as far as a copy needs it.
 pub(crate) struct Heard<A> {
@@ -189,7 +192,54 @@ impl<A: Clone> Agency<A> {
         });
     }
 
-    /// Whether a registration or a death that still counts is granted, and follows an event.
+    /// The released fields whose stored values a step changes.
+    pub(crate) fn changed_by(&self, step: &Step) -> Vec<&'static str> {
+        let mut fields = Vec::new();
+        if let Some(before) = &step.before {
+            fields.extend(differing(&before.data, &step.after.data));
+        }
+        fields.retain(|name| self.released.iter().any(|it| it.label() == *name));
+        fields
+    }
+
+    /// Whether the grant covers a derived change: a correction if it holds for all time.
+    fn grants_derived(&self, step: &Step) -> bool {
+        let kind = match step.after.since {
+            Some(_) => EventKind::PersonChanged,
+            None => EventKind::PersonCorrected,
+        };
+        self.kinds.contains(&kind) || self.kinds.contains(&EventKind::KinChanged)
+    }
+
+    /// Whether the event made the person's newest version, by a derived change that is granted.
+    fn is_derived_news(&self, person: &PersonVersion, view: &MemoryView, event: Event) -> bool {
+        let newest = (EventKind::KinChanged, person.person, person.version);
+        if (event.kind, event.person, event.version) != newest {
+            return false;
+        }
+        let step = Step::read(view, event).unwrap();
+        let changed = self.changed_by(&step);
+        self.grants_derived(&step) && changed.iter().any(|it| ALWAYS_SHOWN.contains(it))
+    }
+
+    /// Whether a derived event may amount to a granted kind, in a released field or a doubt.
+    fn may_hear_derived(&self, view: &MemoryView, event: Event) -> bool {
+        use EventKind::{KinChanged, PersonCorrected, ResidenceEnded, ResidenceRegistered};
+        let step = Step::read(view, event).unwrap();
+        let (before, after) = (step.before.as_ref().unwrap(), &step.after);
+        let grants = |kinds: [EventKind; 2]| kinds.iter().any(|it| self.kinds.contains(it));
+        let changed = self.changed_by(&step);
+        let may_doubt = before.findings != after.findings
+            || before.revision != after.revision
+            || before.residence != after.residence && !after.findings.is_empty();
+        !changed.is_empty() && self.grants_derived(&step)
+            || changed.contains(&"permanent_residence")
+                && grants([ResidenceRegistered, ResidenceEnded])
+            || may_doubt && grants([PersonCorrected, KinChanged])
+    }
+
+    /// Whether a registration, a death that still counts or the latest derived change is granted,
+    /// and follows an event.
     fn is_due(&self, person: &PersonVersion, view: &MemoryView, after: u64) -> bool {
         view.events()[after as usize..].iter().any(|it| {
             let is_first =
@@ -200,6 +250,7 @@ impl<A: Clone> Agency<A> {
                 && self.kinds.contains(&it.kind)
                 && it.kind != EventKind::DeathRecorded
                 || is_death && self.kinds.contains(&EventKind::DeathRecorded)
+                || self.is_derived_news(person, view, *it)
         })
     }
 
@@ -216,6 +267,9 @@ impl<A: Clone> Agency<A> {
             .iter()
             .filter(|it| records.contains(&it.person));
         has_died && self.kinds.contains(&EventKind::DeathRecorded)
-            || events.any(|it| self.kinds.contains(&it.kind))
+            || events.any(|it| match it.kind {
+                EventKind::KinChanged => self.may_hear_derived(view, *it),
+                kind => self.kinds.contains(&kind),
+            })
     }
 }

@@ -7,7 +7,9 @@ use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::sharing::{Notice, Step, Subscriber};
 use banyan_domain::units::{area_differs, edition_of, list_of_edition};
-use banyan_domain::{CalendarDate, MemoryView, PersonVersion, View as _, differing};
+use banyan_domain::{
+    CalendarDate, CommandName, EventKind, MemoryView, PersonVersion, View as _, differing,
+};
 
 use super::Verdict;
 use super::agency::{Agency, Heard};
@@ -107,6 +109,12 @@ fn catch_up(
     {
         let step = Step::read(view, *event).unwrap();
         let notice = subscriber.hear(&step).unwrap();
+        if let Some(notice) = notice
+            .as_ref()
+            .filter(|_| event.kind == EventKind::KinChanged)
+        {
+            check_derived(agency, view, &step, notice);
+        }
         notices.extend(notice.map(|it| (step, it)));
     }
     let heard = notices
@@ -149,6 +157,34 @@ fn catch_up(
             })
         });
     heard.collect()
+}
+
+/// A derived change has the kind that it amounts to, and tells the agency something.
+fn check_derived(agency: &Agency<Answer>, view: &MemoryView, step: &Step, notice: &Notice) {
+    use CommandName::{MergeRecords, PartRecords, ReestablishPin, RevertEvent, VoidRecord};
+    let (before, after) = (step.before.as_ref().unwrap(), &step.after);
+    assert!(
+        after.since.is_some() || notice.kind != "PersonChanged",
+        "a derived correction is sent as a change"
+    );
+    let day = CalendarDate::in_viet_nam(step.event.time);
+    let answer = |version: &PersonVersion| Answer::of(view, version, &agency.released, day);
+    // Both versions show a relative's present PIN.
+    let may_renumber = matches!(
+        after.provenance.command,
+        ReestablishPin | MergeRecords | PartRecords | VoidRecord | RevertEvent
+    );
+    assert!(
+        may_renumber
+            || notice.coverage.is_some()
+            || !notice.takes_back.is_empty()
+            || before.death != after.death
+            || !agency.changed_by(step).is_empty()
+            || !answer(before)
+                .differences(&answer(after), &agency.released)
+                .is_empty(),
+        "a derived version is announced, but changes nothing that is released"
+    );
 }
 
 /// A version as an agency reads it, without the doubt that only other records raise.

@@ -116,6 +116,9 @@ pub(super) fn label(
 ) -> &'static str {
     use EventKind::*;
     let kind = match step.event.kind {
+        KinChanged if revised.is_empty() && !made.contains(&DeathRecorded) => {
+            made.first().copied().unwrap_or(step.derived_kind())
+        }
         kind if made.contains(&kind) => kind,
         _ if made.contains(&DeathRecorded) => DeathRecorded,
         _ if revised.contains(&(DeathRecorded, true)) => DeathAnnulled,

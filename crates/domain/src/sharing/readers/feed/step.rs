@@ -99,8 +99,15 @@ impl Step {
 
     /// The step's own kind, and those that it amounts to: a form can bring a death, and a parting
     /// hands over what was entered during the merge.
-    pub(super) fn kinds(&self) -> Vec<EventKind> {
-        let mut kinds = vec![self.event.kind];
+    pub(super) fn kinds(
+        &self,
+        view: &dyn View,
+        released: &BTreeSet<SharedField>,
+    ) -> Read<Vec<EventKind>> {
+        let mut kinds = match self.is_derived() {
+            true => self.derived_kinds(view, released)?,
+            false => vec![self.event.kind],
+        };
         if self.after.death.is_some() && self.before.iter().all(|it| it.death.is_none()) {
             kinds.push(EventKind::DeathRecorded);
         }
@@ -111,7 +118,7 @@ impl Step {
             kinds.extend(handed.filter_map(|(_, it)| Some(kinds_of(it)?.0)));
         }
         kinds.dedup();
-        kinds
+        Ok(kinds)
     }
 
     /// The kinds of the earlier events that the step annuls (true) or redates.
