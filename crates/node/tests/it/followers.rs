@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, data, day, eventually, name, vinh, with};
 use super::cluster::PATIENCE;
-use super::feed::{dies, members, read};
+use super::feed::{correct, dies, members, read};
 
 const CITIZEN: &str = "citizen-1/citizen/-";
 
@@ -118,6 +118,41 @@ fn each_row_has_a_result_and_the_miss_limit_stops_no_event() {
 }
 
 #[test]
+fn a_customer_stays_listed_under_each_identity_since_the_listing() {
+    let (api, pins) = start(json!({"identity_required": true}), json!({}));
+    let send = |pin: &str, given: &str, born: &str| {
+        let row = json!({"pin": pin, "name": name(given), "birth_date": born});
+        change(&api, json!({"add": [row]}))["results"][0]["outcome"].take()
+    };
+    correct(&api, &pins[0], json!({"name": name("Mốt")}));
+    assert_eq!(send(&pins[0], "Mốt", "1950-01-01"), "listed");
+    for pin in &pins[..2] {
+        correct(
+            &api,
+            pin,
+            json!({"name": name("Tư"), "birth_date": "1951-01-01"}),
+        );
+    }
+    let step = json!({"pin": pins[0], "expected_version": 3, "reason": "Year"});
+    let made = api.accepts(SECOND, "reestablish_pin", step);
+    let new = made["pin"].as_str().unwrap();
+    for pin in [pins[0].as_str(), new] {
+        for (given, born, outcome) in [
+            ("Mốt", "1950-01-01", "already_listed"),
+            ("Tư", "1950-01-01", "already_listed"),
+            ("Tư", "1951-01-01", "already_listed"),
+            ("Một", "1950-01-01", "unmatched"),
+            ("Mốt", "1952-01-01", "unmatched"),
+        ] {
+            assert_eq!(send(pin, given, born), outcome, "{given} {born}");
+        }
+    }
+    assert_eq!(send(&pins[1], "Hai", "1950-01-01"), "unmatched");
+    let list = api.ok(BANK, "/customers/list", &json!({"purpose": "bank"}));
+    assert_eq!(list["pins"], json!([new]));
+}
+
+#[test]
 fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
     let (api, pins) = start(json!({}), json!({}));
     assert_eq!(add(&api, &pins[0]), "listed");
@@ -136,6 +171,14 @@ fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
         "not_listed"
     );
     assert_eq!(add(&api, &pins[0]), "ended_by_citizen");
+    let query = |pin: &str| {
+        let request = json!({"purpose": "bank", "pin": pin});
+        api.post(BANK, "/persons/query", &request).1["code"].take()
+    };
+    assert_eq!(
+        [query(&pins[0]), query(&pins[1])],
+        [json!("BNY-0210"), json!(null)]
+    );
     assert_eq!(
         followers(&api, CITIZEN, json!({}))[0]["listing"],
         json!(null)

@@ -10,6 +10,7 @@ use crate::pipeline::purposes::granted;
 use crate::pipeline::validation::Faults;
 use crate::sharing::directory::identity::{Identity, forbid, not_released};
 use crate::sharing::directory::usage::Used;
+use crate::sharing::feed::listings::unless_refused;
 use crate::{CallContext, Service};
 
 const METHOD: &str = "VerifyBiometrics";
@@ -40,7 +41,7 @@ pub(crate) async fn verify_biometrics(
     let probe = biometrics::probe(&request.images).await?;
     let (holder, found) = identity.find(&reading, &purpose)?;
     let mut access = Access::new(METHOD, stated, holder);
-    let Some(person) = found else {
+    let Some(person) = unless_refused(&reading, context, &purpose, found)? else {
         admit(Used::query(false)).await?;
         service
             .disclose(context, reading, access.refused(Code::NotReleased), drop)

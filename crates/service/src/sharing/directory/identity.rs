@@ -104,6 +104,19 @@ impl Identity {
         Ok((vec![holder.person], matches.then_some(holder)))
     }
 
+    /// Whether the name and the birth date each agree with one of these versions. An agency may
+    /// have learned of one correction but not of another.
+    pub(crate) fn is_among(&self, versions: &[PersonVersion], purpose: &Grant) -> bool {
+        let fold = purpose.terms.fold_names;
+        let had_name = |name| {
+            versions
+                .iter()
+                .any(|it| names_match(&it.data.name, name, fold))
+        };
+        let had_date = |born| versions.iter().any(|it| it.data.birth_date == born);
+        self.name.as_ref().is_none_or(had_name) && self.born.is_none_or(had_date)
+    }
+
     /// The person's PIN, or an empty string if that is the one given.
     pub(crate) fn current_pin(&self, person: &PersonVersion) -> String {
         banyan_wire::person::pin_to_wire(person.pin.as_ref().filter(|_| person.pin != self.pin))

@@ -22,6 +22,7 @@ use crate::cards::specimens;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::purposes::granted;
 use crate::pipeline::validation::Faults;
+use crate::sharing::feed::listings::unless_refused;
 use crate::{CallContext, Service};
 
 const METHOD: &str = "QueryPerson";
@@ -66,7 +67,7 @@ pub(crate) async fn query_person(
     service
         .charge(context, &reading, &purpose, Used::query(found.is_some()))
         .await?;
-    let Some(person) = found else {
+    let Some(person) = unless_refused(&reading, context, &purpose, found)? else {
         let access = access.refused(Code::NotReleased);
         service.disclose(context, reading, access, drop).await?;
         return Err(not_released());

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::is_at_home;
 use banyan_domain::sharing::directory::SharedField;
+use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::values::Fault;
 use banyan_domain::{
     CalendarDate, EventKind, LifeStatus, PersonId, PersonVersion, Pin, Text, Timestamp, View,
@@ -14,7 +15,7 @@ use banyan_wire::internal_v1::{CustomerChange, FeedName, StoredListing, feed_upd
 use banyan_wire::v1::{self, CustomerResult, ErrorDetail};
 use futures::future::try_join_all;
 
-use super::listings::{Term, own_list};
+use super::listings::{Term, own_list, versions_while_listed};
 use super::update::{Plan, commit, open_at_leader};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
@@ -164,6 +165,7 @@ impl Batch<'_> {
             return Ok(Err(("invalid", error)));
         }
         let (holder, person) = identity.find(self.reading, &self.purpose)?;
+        let person = person.map_or_else(|| self.listed_as(identity), |it| Ok(Some(it)))?;
         let found = person.as_ref().zip(identity.pin.as_ref());
         let (record, outcome) = match found {
             Some((person, pin)) => {
@@ -209,6 +211,22 @@ impl Batch<'_> {
         }
         self.accesses.push(access);
         Ok(Ok(tried))
+    }
+
+    /// The customer who has had this identity while listed. The agency may not know of a
+    /// correction, which must neither cost it a miss nor let the listing expire.
+    fn listed_as(&self, identity: &Identity) -> Result<Option<PersonVersion>, ErrorDetail> {
+        self.reading.read(|view| {
+            let holder = identity.pin.map_or(Ok(None), |pin| view.get_by_pin(&pin))?;
+            let Some(holder) = holder.filter(|it| it.pin.is_some()) else {
+                return Ok(None);
+            };
+            let versions = versions_while_listed(view, &self.list, &holder)?;
+            let is_known = !versions.is_empty()
+                && identity.is_among(&versions, &self.purpose)
+                && !view.is_withdrawn(&holder)?;
+            Ok(is_known.then_some(holder))
+        })
     }
 
     /// A merge tells the agency to use the kept PIN, so that PIN stands for a record that is listed

@@ -8,8 +8,8 @@ use banyan_domain::sharing::EventLog as _;
 use banyan_domain::sharing::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
-    CalendarDate, Command, Envelope, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp,
-    View as _, ViewFault,
+    CalendarDate, Command, Envelope, EventKind, PersonId, PersonVersion, RelationshipRole, Role,
+    Text, Timestamp, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id;
@@ -69,6 +69,60 @@ pub(super) fn own_list(
     purpose
         .zip(list)
         .ok_or_else(|| ErrorDetail::new(Code::NotAuthorised, text))
+}
+
+/// Withholds a person who has ended the caller's listing under this purpose.
+pub(crate) fn unless_refused(
+    reading: &ReadSnapshot,
+    context: &CallContext,
+    purpose: &Grant,
+    found: Option<PersonVersion>,
+) -> Result<Option<PersonVersion>, ErrorDetail> {
+    if let (Some(list), Some(person)) = (list_of(context, purpose), &found) {
+        for record in person.all_records() {
+            let listing = reading.read(|view| view.listing(&list, record))?;
+            if listing.is_some_and(|it| it.refused) {
+                return Ok(None);
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns the versions of a person's records that have been current since the listing began. There
+/// are none unless a listing is in force, or the citizen has ended it.
+pub(super) fn versions_while_listed(
+    view: &ReadView,
+    list: &FeedName,
+    person: &PersonVersion,
+) -> Result<Vec<PersonVersion>, ViewFault> {
+    let (mut starts, mut versions) = (Vec::new(), Vec::new());
+    for record in person.all_records() {
+        let listing = view.listing(list, record)?;
+        starts.extend(
+            listing
+                .filter(|it| it.is_in_force() || it.refused)
+                .map(|it| it.after),
+        );
+    }
+    let Some(start) = starts.into_iter().min() else {
+        return Ok(versions);
+    };
+    for record in person.all_records() {
+        let mut next = view.version(record)?;
+        while let Some(version) = next.take() {
+            if view
+                .event_of(&version)?
+                .is_some_and(|it| it.sequence.get() > start)
+            {
+                next = view.version_at(record, VersionNumber(version.version.get() - 1))?;
+            }
+            if !version.is_closed() {
+                versions.push(version);
+            }
+        }
+    }
+    Ok(versions)
 }
 
 /// Returns the records that are or were listed and those that they were ever merged into, or `None`
