@@ -181,6 +181,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         "Purpose",
         "FeedGrant",
         "Terms",
+        "WaitingGrant",
         "ChangeCustomersResponse",
         "CustomerResult",
         "ChangeFollowerResponse",

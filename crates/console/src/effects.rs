@@ -31,6 +31,7 @@ pub(crate) struct Review {
     candidates: Vec<v1::PersonVersion>,
     siblings: Siblings,
     late: bool,
+    waiting: Vec<v1::WaitingGrant>,
     digest: String,
 }
 
@@ -57,6 +58,7 @@ impl Review {
             description,
             findings: other_findings(accepted),
             late: accepted.late,
+            waiting: accepted.waiting.clone(),
             digest: digest(command, accepted, &candidates),
             candidates,
             siblings,
@@ -76,6 +78,7 @@ impl Review {
                 }
                 (person::findings(page, &self.findings))
                 @if self.late { p.notice.warn { (page.t("job.late")) } }
+                (crate::admin::waiting::notice(page, &self.waiting))
                 (self.description.render(page))
                 (self.siblings.render(page))
                 @if !self.candidates.is_empty() {

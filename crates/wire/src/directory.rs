@@ -251,6 +251,7 @@ pub fn version_to_wire(version: &EntryVersion) -> v1::DirectoryVersion {
         grantor: version.grantor.as_ref().map_or("", EntryId::as_str).into(),
         version: version.version.get(),
         provenance: Some(provenance_to_wire(&version.provenance)),
+        waiting: Vec::new(),
     }
 }
 

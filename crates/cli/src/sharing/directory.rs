@@ -244,6 +244,7 @@ fn listing(all: &v1::ListDirectoryResponse) -> String {
                 version.sponsor
             );
         }
+        approval += &waiting_lines(&version.waiting);
         let (entry, source) = (
             version.entry.unwrap_or_default(),
             version.provenance.unwrap_or_default(),
@@ -261,6 +262,23 @@ fn listing(all: &v1::ListDirectoryResponse) -> String {
         text_of(&rows),
         as_of::sentence(all.as_of.as_ref())
     )
+}
+
+/// For each grant that waits, a line break and what its account can use until then.
+pub(crate) fn waiting_lines(waiting: &[v1::WaitingGrant]) -> String {
+    let mut text = String::new();
+    for it in waiting {
+        let effect = match it.settings.join(", ").as_str() {
+            "" => format!("cannot use {}", it.purpose),
+            settings => format!("uses {} with the earlier {settings}", it.purpose),
+        };
+        text += &format!(
+            "\nWAITING: {0} {effect} until a centre officer other than {1} runs \
+             `banyan org officer approve {0} --expected-version {2}`",
+            it.account, it.grantor, it.account_version
+        );
+    }
+    text
 }
 
 pub(crate) fn describe(entry: &DirectoryEntry) -> String {

@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use super::paper::{Form, Paper};
 use crate::person::record;
+use crate::sharing::directory::waiting_lines;
 use crate::shell::exit::Exit;
 use crate::shell::failure::{Failure, Fault};
 use crate::shell::global::Global;
@@ -227,6 +228,7 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
             "\nNot in force until another centre officer runs `banyan org officer approve`.",
         );
     }
+    text += &waiting_lines(&accepted.waiting);
     if accepted.late && dry_run {
         text.push_str("\nReported late.");
     }

@@ -96,6 +96,7 @@ fn state(version: &DirectoryVersion) -> (&'static str, &'static str) {
         Some(entry) if entry.suspended => ("admin.suspended", "bad"),
         _ if version.pending.is_some() => ("admin.pending", "warn"),
         _ if !version.sponsor.is_empty() => ("admin.sponsored", "warn"),
+        _ if !version.waiting.is_empty() => ("admin.waiting", "warn"),
         _ => ("admin.active", "good"),
     }
 }
@@ -123,7 +124,7 @@ pub(super) async fn list(page: Page, Path(path): Path<String>, input: Input) -> 
             td { span.tag.(tone) { (page.t(state)) } }
         };
         (
-            version.pending.is_none(),
+            version.pending.is_none() && version.waiting.is_empty(),
             ui::join(" ", [name(entry), &entry.id, &details, page.t(state)]),
             cells,
         )
@@ -177,6 +178,7 @@ fn proposal(page: &Page, version: &DirectoryVersion, related: &Choices) -> Marku
         } @else if !version.sponsor.is_empty() {
             p.notice.narrow { (page.tf("admin.sponsored_help", &[&version.sponsor])) }
         }
+        (super::waiting::notice(page, &version.waiting))
     }
 }
 
@@ -186,9 +188,14 @@ fn actions(page: &Page, version: &DirectoryVersion) -> Vec<&'static str> {
         page.actor().principal.as_str(),
     );
     let is_own = entry.officer.is_some() && entry.id == own;
+    // An approved account needs approval again when its creator has widened a purpose.
+    let creator = match version.waiting.first() {
+        Some(waiting) if entry.officer.is_some() => waiting.grantor.as_str(),
+        _ => version.sponsor.as_str(),
+    };
     let may_approve = match (&version.pending, &version.provenance) {
         (Some(_), Some(proposed)) => proposed.principal != own,
-        _ => !is_own && !entry.suspended && !["", own].contains(&version.sponsor.as_str()),
+        _ => !is_own && !entry.suspended && !["", own].contains(&creator),
     };
     let actions = [
         ("approve", may_approve),

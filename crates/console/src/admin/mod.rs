@@ -8,6 +8,7 @@ mod pin_campaign;
 mod reform_file;
 mod subscriptions;
 mod units;
+pub(crate) mod waiting;
 
 use axum::Router;
 use axum::response::Response;

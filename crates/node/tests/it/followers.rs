@@ -316,32 +316,88 @@ fn an_account_cannot_use_what_only_its_creator_has_granted() {
     }
     assert!(is_allowed(), "another officer has granted everything");
     edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["daily_limit"] = json!(9)
+        it["purpose"]["daily_limit"] = json!(50)
     });
     assert!(is_allowed(), "narrowing needs nobody");
-    edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["disclosure_delay_days"] = json!(365)
-    });
-    assert!(!is_allowed(), "its creator has widened the purpose");
-    for suspended in [true, true, false] {
-        edit(CENTRE, "officer", "own", &|it| {
+    // The settings that wait, and the limit and delay under which the account works.
+    let standing = || {
+        assert!(is_allowed(), "the earlier grant stays usable");
+        let request = json!({"kind": "officer", "id": "own"});
+        let account = api.ok(CENTRE, "/directory/list", &request);
+        let caller = api.ok("own/agency/-", "/whoami", &json!({}));
+        let purpose = &caller["purposes"][0]["purpose"];
+        let waiting = &account["entries"][0]["waiting"][0]["settings"];
+        json!([
+            waiting,
+            purpose["daily_limit"],
+            purpose["disclosure_delay_days"]
+        ])
+    };
+    let set = |setting: &str, value: Value| {
+        edit(SECOND, "purpose", "bank", &|it| {
+            it["purpose"][setting] = value.clone()
+        })
+    };
+    let suspend_twice = || {
+        for suspended in [true, true, false] {
+            edit(CENTRE, "officer", "own", &|it| {
+                it["suspended"] = json!(suspended)
+            });
+        }
+    };
+    let approve = || edit(CENTRE, "officer", "own", &|_| ());
+    set("daily_limit", json!(99));
+    assert_eq!(standing(), json!([["daily_limit"], 50, 0]));
+    suspend_twice();
+    assert_eq!(standing(), json!([["daily_limit"], 50, 0]));
+    approve();
+    assert_eq!(standing(), json!([null, 99, 0]));
+
+    set("disclosure_delay_days", json!(365));
+    suspend_twice();
+    assert_eq!(standing(), json!([["disclosure_delay_days"], 99, 0]));
+    let reads = api.accesses(AUDITOR, json!({"principal": "own"}));
+    assert!(reads.iter().all(|it| it["hidden_until"].is_null()));
+    set("released", json!(["name", "sex"]));
+    let query = json!({"purpose": "bank", "pin": pins[0]});
+    let shown = || {
+        let answer = api.ok("own/agency/-", "/persons/query", &query);
+        ["name", "birth_date", "sex"].map(|field| !answer["data"][field].is_null())
+    };
+    assert_eq!(shown(), [true, false, false], "only the narrowing applies");
+    set("released", json!(["name", "birth_date", "sex"]));
+    assert_eq!(shown(), [true, false, false], "undoing it needs approval");
+    approve();
+    assert_eq!((shown(), standing()), ([true; 3], json!([null, 99, 365])));
+
+    let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut current = purposes["entries"][0].take();
+    current["entry"]["terms"]["customers_only"] = json!(false);
+    let change = json!({"entry": current["entry"], "expected_version": current["version"]});
+    let submission = api.submission("change_directory", change);
+    for dry_run in [true, false] {
+        let request = with(submission.clone(), json!({"dry_run": dry_run}));
+        let accepted = api.ok(SECOND, "/commands", &request);
+        assert_eq!(
+            members(
+                accepted["waiting"].as_array().unwrap(),
+                &["account", "settings"]
+            ),
+            json!([["own", ["customers_only"]]])
+        );
+    }
+    dies(&api, &pins[1], "deceased");
+    let request = json!({"purpose": "bank", "cursor": "start"});
+    let heard = |who: &str| api.ok(who, "/events/read", &request)["events"] != json!([]);
+    assert_eq!([heard("own/agency/-"), heard(BANK)], [false, true]);
+
+    for suspended in [true, false] {
+        edit(SECOND, "purpose", "bank", &|it| {
             it["suspended"] = json!(suspended)
         });
     }
-    assert!(!is_allowed(), "suspending twice vouches for nothing");
-    edit(CENTRE, "officer", "own", &|_| ());
-    assert!(is_allowed(), "another officer has approved it");
-    edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["daily_limit"] = json!(99)
-    });
-    assert!(!is_allowed(), "the approval came before this widening");
-    for suspended in [true, true, false] {
-        edit(CENTRE, "officer", "own", &|it| {
-            it["suspended"] = json!(suspended)
-        });
-    }
-    assert!(!is_allowed(), "suspending twice is no approval");
-    edit(CENTRE, "officer", "own", &|_| ());
+    assert!(!is_allowed(), "its creator has resumed the purpose");
+    approve();
     assert!(is_allowed(), "another officer has approved it again");
 }
 

@@ -78,14 +78,19 @@ fn required(freshness: Freshness, stated: ReadLevel) -> ReadLevel {
 
 impl ServiceParts {
     /// The freshness of a call: that of its row in the operation table, or its purpose's bound.
-    pub(crate) fn freshness_of(&self, method: &Method) -> Result<Freshness, ErrorDetail> {
+    pub(crate) fn freshness_of(
+        &self,
+        context: &CallContext,
+        method: &Method,
+    ) -> Result<Freshness, ErrorDetail> {
         let declared = method.row().freshness;
         let purpose = match method {
             Method::QueryPerson(request) => &request.purpose,
             Method::ReadEvents(request) => &request.purpose,
             _ => return Ok(declared),
         };
-        let purpose = self.read_local(|view| Grant::of(view, purpose))?;
+        let caller = context.actor().principal.as_str();
+        let purpose = self.read_local(|view| Grant::of_account(view, caller, purpose))?;
         let seconds = purpose.and_then(|it| it.terms.max_staleness_seconds);
         Ok(seconds.map_or(declared, |it| {
             Freshness::AtMost(Duration::from_secs(it.into()))

@@ -300,7 +300,7 @@ fn execute_routed(
             fill_office(&mut method, office);
         }
         context.named_pin = subject_of(&method).and_then(|it| Pin::parse(it.0).ok());
-        context.freshness = service.freshness_of(&method)?;
+        context.freshness = service.freshness_of(&context, &method)?;
         let is_agency_read =
             context.actor().role == Role::Agency && method.row().effect == Effect::Reads;
         let answer = routing::serve(service, &context, method).await;

@@ -2,6 +2,7 @@
 
 use banyan_domain::sharing::directory::{
     Details, DirectoryView as _, Entry, EntryId, EntryKind, EntryVersion, Purpose, Terms,
+    TokenAccount,
 };
 use banyan_domain::{Role, VersionNumber, ViewFault};
 use banyan_storage::ReadView;
@@ -76,6 +77,17 @@ impl Grant {
         Ok(current(view, EntryKind::Purpose, id)?.and_then(Self::of_entry))
     }
 
+    /// Returns a purpose as an account may use it, without checking that it is granted.
+    pub(crate) fn of_account(
+        view: &ReadView,
+        principal: &str,
+        id: &str,
+    ) -> Result<Option<Self>, ViewFault> {
+        let purpose = current(view, EntryKind::Purpose, id)?;
+        let purpose = purpose.map_or(Ok(None), |it| usable(view, principal, it))?;
+        Ok(purpose.and_then(Self::of_entry))
+    }
+
     fn of_entry(it: EntryVersion) -> Option<Self> {
         match it.entry.details {
             Details::Purpose(purpose) => Some(Self {
@@ -101,29 +113,24 @@ pub(crate) fn current(
     EntryId::new(id).map_or(Ok(None), |id| view.entry(kind, &id))
 }
 
-/// Whether an account must be approved before it can use a purpose.
-pub(crate) fn awaits_approval(
+/// A purpose without what waits for the account's approval, or `None` if all of it waits.
+pub(crate) fn usable(
     view: &ReadView,
     principal: &str,
-    purpose: &EntryId,
-) -> Result<bool, ViewFault> {
-    let account = current(view, EntryKind::Officer, principal)?.filter(|it| {
-        it.sponsor.is_some() || it.entry.officer().is_some_and(|it| it.subject.is_some())
-    });
-    let Some((account, officer)) = account
-        .as_ref()
-        .and_then(|it| Some((it, it.entry.officer()?)))
-    else {
-        return Ok(false);
+    purpose: EntryVersion,
+) -> Result<Option<EntryVersion>, ViewFault> {
+    let account = current(view, EntryKind::Officer, principal)?;
+    let Some(account) = account.map_or(Ok(None), |it| TokenAccount::of(view, it))? else {
+        return Ok(Some(purpose));
     };
-    let organisation = view.entry(EntryKind::Organisation, &officer.organisation)?;
-    let entries = organisation.zip(view.entry(EntryKind::Purpose, purpose)?);
-    entries.map_or(Ok(false), |(organisation, it)| {
-        account.awaits_approval(view, &organisation, &it)
-    })
+    let organisation = account.entry.entry.officer().map(|it| &it.organisation);
+    match organisation.map_or(Ok(None), |id| view.entry(EntryKind::Organisation, id))? {
+        Some(organisation) => account.usable(view, &organisation, &purpose),
+        None => Ok(None),
+    }
 }
 
-/// A purpose, if the caller's organisation may use it.
+/// A purpose as the caller may use it, if it is granted to their organisation.
 ///
 /// # Errors
 /// Only the caller's sponsor has granted it.
@@ -137,15 +144,16 @@ pub(crate) fn granted(
         let Some(id) = own.iter().find(|it| it.as_str() == id) else {
             return Ok(Ok(None));
         };
-        if awaits_approval(view, context.actor().principal.as_str(), id)? {
-            let text = "the officer who created this account also granted or widened this purpose; \
+        let found = view.entry(EntryKind::Purpose, id)?;
+        let Some(found) = found.filter(|it| !it.entry.suspended) else {
+            return Ok(Ok(None));
+        };
+        let Some(found) = usable(view, context.actor().principal.as_str(), found)? else {
+            let text = "the officer who created this account also granted or resumed this purpose; \
                 another centre officer must run `banyan org officer approve`";
             return Ok(Err(ErrorDetail::new(Code::NotAuthorised, text)));
-        }
-        let found = view.entry(EntryKind::Purpose, id)?;
-        Ok(Ok(found
-            .filter(|it| !it.entry.suspended)
-            .and_then(Grant::of_entry)))
+        };
+        Ok(Ok(Grant::of_entry(found)))
     })?
 }
 
@@ -154,8 +162,8 @@ pub(crate) fn granted(
 pub(crate) struct Resolved {
     /// 0 if there is no delay.
     pub(crate) hidden_until_ms: i64,
-    /// The purpose is in the directory, but is suspended or not granted to the caller, or its delay
-    /// is one that only the caller's sponsor has granted.
+    /// The purpose is in the directory, but is suspended or not granted to the caller, or it has a
+    /// delay and waits for approval.
     pub(crate) is_forbidden: bool,
 }
 
@@ -176,15 +184,25 @@ pub(crate) fn resolve(view: &ReadView, record: &StoredAccess) -> Result<Resolved
             own.iter().map(read).collect::<Result<_, ViewFault>>()?,
         ),
     };
-    for it in candidates.iter().flatten() {
-        let has_delay = matches!(&it.details, Details::Purpose(it) if it.disclosure_delay_days > 0);
-        is_forbidden |= has_delay && awaits_approval(view, &record.principal, &it.id)?;
+    let (mut approved, mut waiting) = (Vec::new(), Vec::new());
+    for it in candidates.into_iter().flatten() {
+        let delay = match &it.details {
+            Details::Purpose(it) => i64::from(it.disclosure_delay_days) * DAY_MS,
+            _ => 0,
+        };
+        // A record of an earlier release keeps the delay of its time.
+        if delay == 0 || !record.disclosure_resolved {
+            approved.push(delay);
+            continue;
+        }
+        match Grant::of_account(view, &record.principal, it.id.as_str())? {
+            Some(grant) => approved.push(grant.delay_ms()),
+            None => waiting.push(delay),
+        }
     }
-    let delays = candidates.into_iter().flatten().map(|it| match it.details {
-        Details::Purpose(it) => i64::from(it.disclosure_delay_days) * DAY_MS,
-        _ => 0,
-    });
-    let delay = delays.max().filter(|it| *it > 0);
+    is_forbidden |= approved.is_empty() && !waiting.is_empty();
+    let delay = approved.into_iter().max().or(waiting.into_iter().max());
+    let delay = delay.filter(|it| *it > 0);
     Ok(Resolved {
         hidden_until_ms: delay.map_or(0, |it| record.time_ms.saturating_add(it)),
         is_forbidden,

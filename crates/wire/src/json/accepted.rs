@@ -34,6 +34,9 @@ pub struct Accepted {
     /// The directory change waits for a second officer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pending: Option<bool>,
+    /// What accounts cannot use through the changed entry until a second officer approves them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    waiting: Vec<v1::WaitingGrant>,
     /// Stored warnings. A merge reports its conflicts as `MERGE_CONFLICT`.
     findings: Vec<Finding>,
     /// For a registration: the records that are probably of the same person.
@@ -63,6 +66,7 @@ impl Accepted {
             reform: (accepted.reform != 0).then_some(accepted.reform),
             stay: (accepted.stay != 0).then_some(accepted.stay),
             pending: accepted.pending.then_some(true),
+            waiting: accepted.waiting.clone(),
             late: accepted.late.then_some(true),
             card: accepted.card.as_ref().map(cards::Outcome::of),
             findings: findings(&accepted.findings),

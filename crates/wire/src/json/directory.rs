@@ -53,6 +53,9 @@ struct DirectoryVersion {
     /// The officer who last granted or widened a purpose through this entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     grantor: Option<String>,
+    /// What accounts cannot use through this entry until a second officer approves them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    waiting: Vec<v1::WaitingGrant>,
 }
 
 impl DirectoryPage {
@@ -63,6 +66,7 @@ impl DirectoryPage {
             pending: it.pending,
             sponsor: given(it.sponsor),
             grantor: given(it.grantor),
+            waiting: it.waiting,
             provenance: it.provenance.as_ref().map(Provenance::of),
         };
         Self {

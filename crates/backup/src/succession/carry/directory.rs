@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::sharing::directory::{
-    Details, DirectoryView as _, Entry, EntryKind, EntryVersion, FeedGrant, Officer, Purpose, Terms,
+    Details, DirectoryView as _, Entry, EntryKind, EntryVersion, Officer, Terms,
 };
 use banyan_domain::{Role, Timestamp, ViewFault};
 use banyan_storage::ReadView;
@@ -90,35 +90,13 @@ pub(super) fn narrowed(own: Option<&Entry>, later: &Entry) -> Entry {
             // The old post has ended, and the new one is discarded.
             entry.suspended |= it.organisation != *organisation || it.role != *role;
         }
-        (Details::Purpose(it), Details::Purpose(later)) => narrow_purpose(it, later),
+        (Details::Purpose(it), Details::Purpose(later)) => {
+            it.restrict(later, |_, _| false);
+            it.disclosure_delay_days = it.disclosure_delay_days.max(later.disclosure_delay_days);
+        }
         _ => {}
     }
     entry
-}
-
-fn narrow_purpose(own: &mut Purpose, later: &Purpose) {
-    let checkable = &(&own.released | &own.verified) & &(&later.released | &later.verified);
-    own.verified = &(&own.verified | &later.verified) & &checkable;
-    own.released = &own.released & &later.released;
-    own.identity_required |= later.identity_required;
-    own.daily_limit = own.daily_limit.min(later.daily_limit);
-    own.miss_limit = own.miss_limit.min(later.miss_limit);
-    own.disclosure_delay_days = own.disclosure_delay_days.max(later.disclosure_delay_days);
-    own.biometric_verify &= later.biometric_verify;
-    own.biometric_identify &= later.biometric_identify;
-    own.feed = own
-        .feed
-        .take()
-        .zip(later.feed.as_ref())
-        .and_then(|(own, later)| {
-            let grant = FeedGrant {
-                kinds: &own.kinds & &later.kinds,
-                area: own.area.or(later.area),
-                daily_limit: own.daily_limit.min(later.daily_limit),
-            };
-            (!grant.kinds.is_empty() && later.area.is_none_or(|it| Some(it) == grant.area))
-                .then_some(grant)
-        });
 }
 
 /// A line of the report.

@@ -5,6 +5,7 @@ mod correction;
 mod entry;
 mod feed;
 mod state;
+mod width;
 
 pub use approval::{Approval, ApprovalCommand};
 pub use correction::{Correction, CorrectionCommand, CorrectionStep, Resolution};
@@ -13,4 +14,4 @@ pub use entry::{
     Organisation, Purpose, SharedField, Subject, Terms, Title,
 };
 pub use feed::FeedGrant;
-pub use state::{DirectoryKey, DirectoryValue, DirectoryView};
+pub use state::{DirectoryKey, DirectoryValue, DirectoryView, TokenAccount};

@@ -2,6 +2,9 @@
 
 mod grantor;
 mod searches;
+mod token_account;
+
+pub use token_account::TokenAccount;
 
 use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
 use crate::outbox::{Receipt, Tracking};

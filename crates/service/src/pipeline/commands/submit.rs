@@ -36,6 +36,7 @@ use crate::pipeline::errors;
 use crate::pipeline::long_work::Size;
 use crate::pipeline::operation::released_by;
 use crate::pipeline::routing::is_transient;
+use crate::sharing::directory::waiting;
 use crate::sharing::feed::listings::require_period;
 use crate::{CallContext, Service};
 
@@ -300,16 +301,23 @@ pub(crate) fn outcome_with_token(
     if let Some(v1::outcome::Result::Accepted(accepted)) = &mut wire.result
         && let Some(Kind::ChangeDirectory(change)) =
             request.command.as_ref().and_then(|it| it.kind.as_ref())
-        && let Some(entry) = change.entry.as_ref().filter(|it| it.officer.is_some())
+        && let Some(entry) = &change.entry
         && let Ok(id) = EntryId::new(&entry.id)
     {
-        let made = service.read_local(|view| {
-            let replaced = Some(VersionNumber(accepted.version));
-            let replaced = view.entry_at(EntryKind::Officer, &id, replaced)?;
-            replaced.map_or_else(|| view.entry(EntryKind::Officer, &id), |it| Ok(Some(it)))
+        let kind = match (&entry.officer, &entry.organisation) {
+            (Some(_), _) => EntryKind::Officer,
+            (_, Some(_)) => EntryKind::Organisation,
+            _ => EntryKind::Purpose,
+        };
+        let read = service.read_local(|view| {
+            let replaced = view.entry_at(kind, &id, Some(VersionNumber(accepted.version)))?;
+            if let Some(current) = view.entry(kind, &id)? {
+                accepted.waiting = waiting::through(view, &current)?;
+                accepted.pending = replaced.unwrap_or(current).pending.is_some();
+            }
+            Ok(())
         });
-        let made = made.map_err(ErrorDetail::with_outcome_unknown)?;
-        accepted.pending = made.is_some_and(|it| it.pending.is_some());
+        read.map_err(ErrorDetail::with_outcome_unknown)?;
     }
     Ok(wire)
 }
@@ -483,9 +491,14 @@ pub(crate) fn judge(
             Mutation::AppendAudit(record) => record.person,
             _ => None,
         });
-    let pending = transition.mutations.iter().any(|it| {
-        matches!(it, Mutation::SetDirectory(DirectoryKey::Entry(.., None), Some(DirectoryValue::Entry(it))) if it.pending.is_some())
+    let entry = transition.mutations.iter().find_map(|it| match it {
+        Mutation::SetDirectory(DirectoryKey::Entry(.., None), Some(DirectoryValue::Entry(it))) => {
+            Some(it)
+        }
+        _ => None,
     });
+    let pending = entry.is_some_and(|it| it.pending.is_some());
+    let waiting = entry.map_or(Ok(Vec::new()), |it| waiting::through(view, it));
     let mut outcome = transition.outcome;
     let mut strangers = strangers::of(view, &apply_context, envelope).map_err(unread)?;
     if !strangers.is_empty() {
@@ -540,6 +553,7 @@ pub(crate) fn judge(
         }
         (accepted.effects, accepted.candidates) = (effects, candidates);
         (accepted.reform, accepted.pending) = (0, pending);
+        accepted.waiting = waiting.map_err(unread)?;
         if let Some(card) = accepted.card.as_mut().filter(|card| card.version == 1) {
             card.card = 0;
         }

@@ -8,7 +8,8 @@ use banyan_wire::directory::{entry_id, version_to_wire};
 use banyan_wire::person::{pin_to_wire, role_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use crate::pipeline::purposes::grants;
+use super::waiting;
+use crate::pipeline::purposes::{grants, usable};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
 
@@ -24,10 +25,11 @@ pub(crate) async fn who_am_i(
     service.open_reading(context, None).await?.read(|view| {
         let mut purposes = Vec::new();
         for id in grants(view, context.organisation())? {
-            purposes.extend(
-                view.entry(EntryKind::Purpose, &id)?
-                    .and_then(|it| version_to_wire(&it).entry),
-            );
+            let Some(granted) = view.entry(EntryKind::Purpose, &id)? else {
+                continue;
+            };
+            let usable = usable(view, actor.principal.as_str(), granted.clone())?;
+            purposes.extend(version_to_wire(&usable.unwrap_or(granted)).entry);
         }
         let own = actor.citizen().map_or(Ok(None), |own| view.version(own))?;
         Ok(v1::WhoAmIResponse {
@@ -84,8 +86,24 @@ pub(crate) async fn list_directory(
         Some(_) => next.version.get().to_string(),
         None => next.entry.id.as_str().to_owned(),
     });
+    let mut entries = Vec::from_iter(found.iter().take(limit).map(version_to_wire));
+    // Each organisation or purpose would need a pass over all officers.
+    if id.is_some() || kind == EntryKind::Officer {
+        reading.read(|view| {
+            for (shown, it) in entries.iter_mut().zip(&found) {
+                if id.is_none()
+                    || view
+                        .entry_at(kind, &it.entry.id, Some(it.version))?
+                        .is_none()
+                {
+                    shown.waiting = waiting::through(view, it)?;
+                }
+            }
+            Ok(())
+        })?;
+    }
     Ok(v1::ListDirectoryResponse {
-        entries: found.iter().take(limit).map(version_to_wire).collect(),
+        entries,
         cursor: cursor.unwrap_or_default(),
         as_of: Some(service.close_reading(reading)?),
     })

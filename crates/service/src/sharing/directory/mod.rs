@@ -9,3 +9,4 @@ pub(crate) mod lookup;
 pub(crate) mod query;
 pub(crate) mod standing;
 pub(crate) mod usage;
+pub(crate) mod waiting;

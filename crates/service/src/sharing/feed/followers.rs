@@ -19,6 +19,7 @@ use crate::pipeline::purposes::{Grant, current, grants};
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::sharing::directory::query::labels;
+use crate::sharing::directory::waiting::list_terms;
 use crate::{CallContext, Service};
 
 pub(crate) async fn list_followers(
@@ -70,7 +71,11 @@ pub(crate) async fn list_followers(
 fn is_in_use(view: &ReadView, list: &FeedName) -> Result<bool, ViewFault> {
     let granted = grants(view, &list.organisation)?;
     let purpose = Grant::of(view, &list.id)?;
-    Ok(purpose.is_some_and(|it| it.terms.customers_only && granted.contains(&it.id)))
+    let Some(purpose) = purpose.filter(|it| granted.contains(&it.id)) else {
+        return Ok(false);
+    };
+    Ok(purpose.terms.customers_only
+        || list_terms(view, &list.organisation, &purpose)?.customers_only)
 }
 
 /// A list's hold on a person. With `now_ms`, it is left out until its purpose's delay has passed.

@@ -28,6 +28,7 @@ use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::errors;
 use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::Faults;
+use crate::sharing::directory::waiting::list_terms;
 use crate::{CallContext, Service};
 
 const PAGE: usize = 1_000;
@@ -273,7 +274,7 @@ fn any_list(
 }
 
 /// For each list, the day and the period for which it has been checked.
-type Checked = BTreeMap<String, (CalendarDate, u16)>;
+type Checked = BTreeMap<String, (CalendarDate, Option<u16>)>;
 
 pub(crate) fn expiry_job() -> Job {
     Job::new(
@@ -301,13 +302,16 @@ async fn expire(service: &Service, checked: &mut Checked) -> Result<Outcome, Err
     })?;
     for list in lists {
         let purpose = service.read_local(|view| Grant::of(view, &list.id))?;
-        let Some((purpose, days)) =
-            purpose.and_then(|it| Some((it.clone(), it.terms.listing_days?)))
-        else {
+        let Some(mut purpose) = purpose else {
             continue;
         };
-        let mark = (CalendarDate::in_viet_nam(now), days);
-        let mut from = Some(PersonId(0)).filter(|_| checked.get(&list.to_string()) != Some(&mark));
+        let mark = (CalendarDate::in_viet_nam(now), purpose.terms.listing_days);
+        if checked.get(&list.to_string()) == Some(&mark) {
+            continue;
+        }
+        purpose.terms =
+            service.read_local(|view| list_terms(view, &list.organisation, &purpose))?;
+        let mut from = purpose.terms.listing_days.and(Some(PersonId(0)));
         while let Some(first) = from {
             from = expire_page(service, (&list, &purpose), first, now).await?;
             outcome = Outcome::Done;
