@@ -139,6 +139,7 @@ fn row(page: &Page, entry: v1::AccessEntry) -> Row {
         ("audit.operation_code", entry.operation),
         ("audit.result_code", entry.outcome),
         ("audit.purpose_code", entry.purpose),
+        ("audit.request_id", entry.request_id),
     ];
     Row {
         groups,

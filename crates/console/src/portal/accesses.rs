@@ -11,6 +11,7 @@ use maud::{Markup, html};
 
 use super::CITIZENS;
 use crate::audit::reads::unreported;
+use crate::audit::words;
 use crate::{Input, Page, Reply, ui};
 
 const PAGE_SIZE: u32 = 100;
@@ -70,6 +71,16 @@ fn parent(page: &Page, own: &v1::PersonVersion, principal: &str) -> String {
     }
 }
 
+/// Names the fields that an agency has received, or has had compared.
+fn fields<'a>(page: &Page, label: &'static str, names: impl Iterator<Item = &'a String>) -> Markup {
+    let names: BTreeSet<_> = names
+        .filter_map(|it| words::data(page.language, it))
+        .collect();
+    html! {
+        @if !names.is_empty() { p { (page.t(label)) ": " (ui::join("; ", names)) } }
+    }
+}
+
 fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Markup {
     let last = &reads[0];
     if last.operation == NAMED_AS_RELATIVE {
@@ -121,6 +132,10 @@ fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Markup 
             h2 { (title(EntryKind::Organisation, &last.organisation).unwrap_or_else(role)) }
             p.hint { (ui::time(last.time_ms)) }
             p { (page.tf("portal.saw", &[&ui::join("; ", seen)])) }
+            @if last.role == "agency" && !last.operation.ends_with("Document") {
+                (fields(page, "audit.released", reads.iter().flat_map(|it| &it.released)))
+                (fields(page, "audit.checked", reads.iter().flat_map(|it| &it.checked)))
+            }
             @if last.operation.ends_with("Document") {
                 @let kind = last.released.iter().chain(&last.checked).find_map(|it| crate::documents::title(page.language, it));
                 p { (kind.unwrap_or_default()) " " (last.case_number) }

@@ -7,13 +7,12 @@ mod followers;
 mod record;
 
 use axum::Router;
+use banyan_service::pipeline::CITIZEN_OFFICE as OFFICE;
 
 use crate::route::{get, get_post};
 use crate::{Console, Group, Link};
 
 const CITIZENS: &[&str] = &["citizen"];
-/// The office code in the provenance of a citizen's commands.
-const OFFICE: &str = "portal";
 
 pub(crate) const GROUP: Group = Group {
     routes,

@@ -10,6 +10,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Request, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use banyan_service::pipeline::panics::contained;
+use banyan_service::pipeline::with_request_id;
 use hyper::body::Incoming;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tower::ServiceExt as _;
@@ -55,7 +56,8 @@ pub(super) async fn serve(
         (StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, text).into_response()
     } else {
         let span = tracing::info_span!("request", request_id = %id);
-        match contained(pin!(routes.oneshot(request)))
+        let id = Some(id.into_bytes());
+        match contained(pin!(with_request_id(id, routes.oneshot(request))))
             .instrument(span)
             .await
         {

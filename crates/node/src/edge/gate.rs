@@ -10,6 +10,7 @@ use std::time::Duration;
 use banyan_service::pipeline::admission::{Admitted, Arrival, Gate};
 use banyan_service::pipeline::limiter::Counted;
 use banyan_service::pipeline::panics::contained;
+use banyan_service::pipeline::with_request_id;
 use banyan_service::{CallContext, MESSAGE_BYTES_MAX};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::transfers;
@@ -130,7 +131,8 @@ impl Gated {
     pub(super) async fn serve(&self, request: Request<Body>) -> Response<Body> {
         // Unlike over HTTP, only a caller who asks pays for an id and a log line.
         let id = exchange::chosen_id(request.headers());
-        let served = contained(pin!(self.admit_and_run(request))).await;
+        let stored = id.map(uuid::Uuid::into_bytes);
+        let served = contained(pin!(with_request_id(stored, self.admit_and_run(request)))).await;
         let mut response = served.unwrap_or_else(|detail| errors::to_status(&detail).into_http());
         if let Some(id) = id {
             let code = error_of(&response).map(|it| it.code);

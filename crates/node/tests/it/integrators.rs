@@ -499,6 +499,19 @@ fn requests_take_null_name_unknown_fields_and_have_an_id() {
         api.raw(0, CENTRE, line, &format!("X-Request-Id: {id}\r\n"), "{}")
             .contains(&id)
     );
+    let (header, body) = (
+        format!("X-Request-Id: {id}\r\n"),
+        r#"{"pin": "001099999999"}"#,
+    );
+    api.raw(
+        0,
+        "traced/centre/-",
+        "POST /api/v1/persons/get",
+        &header,
+        body,
+    );
+    let reads = api.accesses(CENTRE, json!({"principal": "traced"}));
+    assert_eq!(reads[0]["request_id"], json!(id));
     let response = api.raw(0, CENTRE, line, "X-Request-Id: 040190012345\r\n", "{}");
     assert!(response.contains("x-request-id: ") && !response.contains("040190012345"));
 }

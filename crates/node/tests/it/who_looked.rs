@@ -359,3 +359,13 @@ fn every_call_of_an_agency_is_delayed_and_none_can_borrow_a_purpose() {
     assert_eq!(api.entry(CENTRE, 2, open).0, 200);
     assert_eq!(seen(), 1);
 }
+
+#[test]
+fn the_portal_names_the_fields_that_an_agency_has_received() {
+    let (api, [him, _]) = couple(0, json!(null));
+    let query = json!({"purpose": "bank", "pin": him, "fields": ["birth_date"]});
+    api.ok("bank/agency/-", "/persons/query", &query);
+    api.accesses("citizen-1/citizen/-", json!({}));
+    let text = page(&api, "citizen-1/citizen/-", "me/accesses");
+    assert!(text.contains("Released: Date of birth</p>"), "{text}");
+}

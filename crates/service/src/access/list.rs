@@ -284,6 +284,7 @@ impl Filter<'_> {
         if self.citizen.is_none() {
             entry.id = format!("{}/{sequence}", ChainId { node, chain });
             (entry.other_officer, entry.mismatch) = (record.other_officer, record.mismatch);
+            entry.request_id = crate::pipeline::request_id::text(&record.request_id);
             entry.persons = record.person_ids.len() as u32;
             (entry.hidden_until_ms, entry.suppressed) = (record.hidden_until_ms, record.suppressed);
             let wanted = |id: &u64| self.persons.is_empty() || self.persons.contains(id);

@@ -152,6 +152,7 @@ impl Refusals {
             .summary
             .get_or_insert(StoredAccess {
                 principal: principal.to_owned(),
+                request_id: Default::default(),
                 ..record
             })
             .suppressed += 1;

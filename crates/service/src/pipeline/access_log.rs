@@ -16,7 +16,7 @@ use banyan_wire::v1::{AsOf, ErrorDetail, PersonVersion};
 use prost::Message as _;
 
 use super::consistency::ReadSnapshot;
-use super::{errors, purposes};
+use super::{errors, purposes, request_id};
 use crate::access::anchors::counts_as_query;
 use crate::pipeline::operation::released_by;
 use crate::sharing::directory::identity::own_record;
@@ -172,6 +172,7 @@ impl Access {
             mismatch: self.mismatch,
             outcome: self.refusal.map_or("", Code::label).to_owned(),
             disclosure_resolved: true,
+            request_id: request_id::current(),
             ..StoredAccess::default()
         };
         let purpose = purposes::resolve(view, &record)?;

@@ -16,9 +16,14 @@ pub mod operation;
 pub mod panics;
 pub(crate) mod purposes;
 pub(crate) mod redaction;
+pub(crate) mod request_id;
 pub mod routing;
 pub mod trust;
 pub(crate) mod upstream;
 pub(crate) mod validation;
 
 pub use purposes::CONSOLE_PURPOSE;
+pub use request_id::with_request_id;
+
+/// The office code in the provenance of a citizen's commands.
+pub const CITIZEN_OFFICE: &str = "portal";

@@ -298,6 +298,8 @@ fn execute_routed(
         let _memory = service.reserve(&context, bytes)?;
         if let Some(office) = &context.office {
             fill_office(&mut method, office);
+        } else if actor.role == Role::Citizen {
+            fill_office(&mut method, super::CITIZEN_OFFICE);
         }
         context.named_pin = subject_of(&method).and_then(|it| Pin::parse(it.0).ok());
         context.freshness = service.freshness_of(&context, &method)?;

@@ -38,6 +38,9 @@ struct AccessRecord {
     released: Vec<String>,
     /// The fields that were compared with a claim, or `rules`.
     checked: Vec<String>,
+    /// The call's `X-Request-Id`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    request_id: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -70,6 +73,7 @@ impl From<v1::ListAccessResponse> for AccessPage {
             mismatch: it.mismatch,
             released: it.released,
             checked: it.checked,
+            request_id: given(it.request_id),
         });
         let unreported = page.unreported.into_iter().map(|it| UnreportedSite {
             site: it.site,
