@@ -2,6 +2,7 @@
 
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
+use banyan_domain::sharing::identifies;
 use banyan_domain::values::Fault;
 use banyan_domain::{
     BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, VersionNumber, View, ViewFault,
@@ -107,14 +108,11 @@ impl Identity {
     /// Whether the name and the birth date each agree with one of these versions. An agency may
     /// have learned of one correction but not of another.
     pub(crate) fn is_among(&self, versions: &[PersonVersion], purpose: &Grant) -> bool {
-        let fold = purpose.terms.fold_names;
-        let had_name = |name| {
-            versions
-                .iter()
-                .any(|it| names_match(&it.data.name, name, fold))
+        let had = |name: Option<&PersonName>, born: Option<BirthDate>| {
+            let mut all = versions.iter();
+            all.any(|it| identifies(&it.data, name, born, purpose.terms.fold_names))
         };
-        let had_date = |born| versions.iter().any(|it| it.data.birth_date == born);
-        self.name.as_ref().is_none_or(had_name) && self.born.is_none_or(had_date)
+        had(self.name.as_ref(), None) && had(None, self.born)
     }
 
     /// The person's PIN, or an empty string if that is the one given.
