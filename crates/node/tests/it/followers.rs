@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, data, day, eventually, name, vinh, with};
 use super::cluster::PATIENCE;
-use super::feed::{dies, members, read};
+use super::feed::{correct, dies, members, read};
 
 const CITIZEN: &str = "citizen-1/citizen/-";
 
@@ -118,6 +118,41 @@ fn each_row_has_a_result_and_the_miss_limit_stops_no_event() {
 }
 
 #[test]
+fn a_customer_stays_listed_under_each_identity_since_the_listing() {
+    let (api, pins) = start(json!({"identity_required": true}), json!({}));
+    let send = |pin: &str, given: &str, born: &str| {
+        let row = json!({"pin": pin, "name": name(given), "birth_date": born});
+        change(&api, json!({"add": [row]}))["results"][0]["outcome"].take()
+    };
+    correct(&api, &pins[0], json!({"name": name("Mốt")}));
+    assert_eq!(send(&pins[0], "Mốt", "1950-01-01"), "listed");
+    for pin in &pins[..2] {
+        correct(
+            &api,
+            pin,
+            json!({"name": name("Tư"), "birth_date": "1951-01-01"}),
+        );
+    }
+    let step = json!({"pin": pins[0], "expected_version": 3, "reason": "Year"});
+    let made = api.accepts(SECOND, "reestablish_pin", step);
+    let new = made["pin"].as_str().unwrap();
+    for pin in [pins[0].as_str(), new] {
+        for (given, born, outcome) in [
+            ("Mốt", "1950-01-01", "already_listed"),
+            ("Tư", "1950-01-01", "already_listed"),
+            ("Tư", "1951-01-01", "already_listed"),
+            ("Một", "1950-01-01", "unmatched"),
+            ("Mốt", "1952-01-01", "unmatched"),
+        ] {
+            assert_eq!(send(pin, given, born), outcome, "{given} {born}");
+        }
+    }
+    assert_eq!(send(&pins[1], "Hai", "1950-01-01"), "unmatched");
+    let list = api.ok(BANK, "/customers/list", &json!({"purpose": "bank"}));
+    assert_eq!(list["pins"], json!([new]));
+}
+
+#[test]
 fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
     let (api, pins) = start(json!({}), json!({}));
     assert_eq!(add(&api, &pins[0]), "listed");
@@ -136,6 +171,14 @@ fn a_citizen_sees_and_ends_a_listing_and_the_agency_is_told() {
         "not_listed"
     );
     assert_eq!(add(&api, &pins[0]), "ended_by_citizen");
+    let query = |pin: &str| {
+        let request = json!({"purpose": "bank", "pin": pin});
+        api.post(BANK, "/persons/query", &request).1["code"].take()
+    };
+    assert_eq!(
+        [query(&pins[0]), query(&pins[1])],
+        [json!("BNY-0210"), json!(null)]
+    );
     assert_eq!(
         followers(&api, CITIZEN, json!({}))[0]["listing"],
         json!(null)
@@ -273,32 +316,88 @@ fn an_account_cannot_use_what_only_its_creator_has_granted() {
     }
     assert!(is_allowed(), "another officer has granted everything");
     edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["daily_limit"] = json!(9)
+        it["purpose"]["daily_limit"] = json!(50)
     });
     assert!(is_allowed(), "narrowing needs nobody");
-    edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["disclosure_delay_days"] = json!(365)
-    });
-    assert!(!is_allowed(), "its creator has widened the purpose");
-    for suspended in [true, true, false] {
-        edit(CENTRE, "officer", "own", &|it| {
+    // The settings that wait, and the limit and delay under which the account works.
+    let standing = || {
+        assert!(is_allowed(), "the earlier grant stays usable");
+        let request = json!({"kind": "officer", "id": "own"});
+        let account = api.ok(CENTRE, "/directory/list", &request);
+        let caller = api.ok("own/agency/-", "/whoami", &json!({}));
+        let purpose = &caller["purposes"][0]["purpose"];
+        let waiting = &account["entries"][0]["waiting"][0]["settings"];
+        json!([
+            waiting,
+            purpose["daily_limit"],
+            purpose["disclosure_delay_days"]
+        ])
+    };
+    let set = |setting: &str, value: Value| {
+        edit(SECOND, "purpose", "bank", &|it| {
+            it["purpose"][setting] = value.clone()
+        })
+    };
+    let suspend_twice = || {
+        for suspended in [true, true, false] {
+            edit(CENTRE, "officer", "own", &|it| {
+                it["suspended"] = json!(suspended)
+            });
+        }
+    };
+    let approve = || edit(CENTRE, "officer", "own", &|_| ());
+    set("daily_limit", json!(99));
+    assert_eq!(standing(), json!([["daily_limit"], 50, 0]));
+    suspend_twice();
+    assert_eq!(standing(), json!([["daily_limit"], 50, 0]));
+    approve();
+    assert_eq!(standing(), json!([null, 99, 0]));
+
+    set("disclosure_delay_days", json!(365));
+    suspend_twice();
+    assert_eq!(standing(), json!([["disclosure_delay_days"], 99, 0]));
+    let reads = api.accesses(AUDITOR, json!({"principal": "own"}));
+    assert!(reads.iter().all(|it| it["hidden_until"].is_null()));
+    set("released", json!(["name", "sex"]));
+    let query = json!({"purpose": "bank", "pin": pins[0]});
+    let shown = || {
+        let answer = api.ok("own/agency/-", "/persons/query", &query);
+        ["name", "birth_date", "sex"].map(|field| !answer["data"][field].is_null())
+    };
+    assert_eq!(shown(), [true, false, false], "only the narrowing applies");
+    set("released", json!(["name", "birth_date", "sex"]));
+    assert_eq!(shown(), [true, false, false], "undoing it needs approval");
+    approve();
+    assert_eq!((shown(), standing()), ([true; 3], json!([null, 99, 365])));
+
+    let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut current = purposes["entries"][0].take();
+    current["entry"]["terms"]["customers_only"] = json!(false);
+    let change = json!({"entry": current["entry"], "expected_version": current["version"]});
+    let submission = api.submission("change_directory", change);
+    for dry_run in [true, false] {
+        let request = with(submission.clone(), json!({"dry_run": dry_run}));
+        let accepted = api.ok(SECOND, "/commands", &request);
+        assert_eq!(
+            members(
+                accepted["waiting"].as_array().unwrap(),
+                &["account", "settings"]
+            ),
+            json!([["own", ["customers_only"]]])
+        );
+    }
+    dies(&api, &pins[1], "deceased");
+    let request = json!({"purpose": "bank", "cursor": "start"});
+    let heard = |who: &str| api.ok(who, "/events/read", &request)["events"] != json!([]);
+    assert_eq!([heard("own/agency/-"), heard(BANK)], [false, true]);
+
+    for suspended in [true, false] {
+        edit(SECOND, "purpose", "bank", &|it| {
             it["suspended"] = json!(suspended)
         });
     }
-    assert!(!is_allowed(), "suspending twice vouches for nothing");
-    edit(CENTRE, "officer", "own", &|_| ());
-    assert!(is_allowed(), "another officer has approved it");
-    edit(SECOND, "purpose", "bank", &|it| {
-        it["purpose"]["daily_limit"] = json!(99)
-    });
-    assert!(!is_allowed(), "the approval came before this widening");
-    for suspended in [true, true, false] {
-        edit(CENTRE, "officer", "own", &|it| {
-            it["suspended"] = json!(suspended)
-        });
-    }
-    assert!(!is_allowed(), "suspending twice is no approval");
-    edit(CENTRE, "officer", "own", &|_| ());
+    assert!(!is_allowed(), "its creator has resumed the purpose");
+    approve();
     assert!(is_allowed(), "another officer has approved it again");
 }
 

@@ -298,9 +298,11 @@ fn execute_routed(
         let _memory = service.reserve(&context, bytes)?;
         if let Some(office) = &context.office {
             fill_office(&mut method, office);
+        } else if actor.role == Role::Citizen {
+            fill_office(&mut method, super::CITIZEN_OFFICE);
         }
         context.named_pin = subject_of(&method).and_then(|it| Pin::parse(it.0).ok());
-        context.freshness = service.freshness_of(&method)?;
+        context.freshness = service.freshness_of(&context, &method)?;
         let is_agency_read =
             context.actor().role == Role::Agency && method.row().effect == Effect::Reads;
         let answer = routing::serve(service, &context, method).await;

@@ -104,6 +104,16 @@ impl Identity {
         Ok((vec![holder.person], matches.then_some(holder)))
     }
 
+    /// Whether the name and the birth date each agree with one of these versions. An agency may
+    /// have learned of one correction but not of another.
+    pub(crate) fn is_among(&self, versions: &[PersonVersion], purpose: &Grant) -> bool {
+        let had = |name: Option<&PersonName>, born: Option<BirthDate>| {
+            let mut all = versions.iter();
+            all.any(|it| identifies(&it.data, name, born, purpose.terms.fold_names))
+        };
+        had(self.name.as_ref(), None) && had(None, self.born)
+    }
+
     /// The person's PIN, or an empty string if that is the one given.
     pub(crate) fn current_pin(&self, person: &PersonVersion) -> String {
         banyan_wire::person::pin_to_wire(person.pin.as_ref().filter(|_| person.pin != self.pin))

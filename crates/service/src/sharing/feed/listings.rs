@@ -8,8 +8,8 @@ use banyan_domain::sharing::EventLog as _;
 use banyan_domain::sharing::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
-    CalendarDate, Command, Envelope, EventKind, PersonId, RelationshipRole, Role, Text, Timestamp,
-    View as _, ViewFault,
+    CalendarDate, Command, Envelope, EventKind, PersonId, PersonVersion, RelationshipRole, Role,
+    Text, Timestamp, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id;
@@ -28,6 +28,7 @@ use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::errors;
 use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::Faults;
+use crate::sharing::directory::waiting::list_terms;
 use crate::{CallContext, Service};
 
 const PAGE: usize = 1_000;
@@ -69,6 +70,60 @@ pub(super) fn own_list(
     purpose
         .zip(list)
         .ok_or_else(|| ErrorDetail::new(Code::NotAuthorised, text))
+}
+
+/// Withholds a person who has ended the caller's listing under this purpose.
+pub(crate) fn unless_refused(
+    reading: &ReadSnapshot,
+    context: &CallContext,
+    purpose: &Grant,
+    found: Option<PersonVersion>,
+) -> Result<Option<PersonVersion>, ErrorDetail> {
+    if let (Some(list), Some(person)) = (list_of(context, purpose), &found) {
+        for record in person.all_records() {
+            let listing = reading.read(|view| view.listing(&list, record))?;
+            if listing.is_some_and(|it| it.refused) {
+                return Ok(None);
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns the versions of a person's records that have been current since the listing began. There
+/// are none unless a listing is in force, or the citizen has ended it.
+pub(super) fn versions_while_listed(
+    view: &ReadView,
+    list: &FeedName,
+    person: &PersonVersion,
+) -> Result<Vec<PersonVersion>, ViewFault> {
+    let (mut starts, mut versions) = (Vec::new(), Vec::new());
+    for record in person.all_records() {
+        let listing = view.listing(list, record)?;
+        starts.extend(
+            listing
+                .filter(|it| it.is_in_force() || it.refused)
+                .map(|it| it.after),
+        );
+    }
+    let Some(start) = starts.into_iter().min() else {
+        return Ok(versions);
+    };
+    for record in person.all_records() {
+        let mut next = view.version(record)?;
+        while let Some(version) = next.take() {
+            if view
+                .event_of(&version)?
+                .is_some_and(|it| it.sequence.get() > start)
+            {
+                next = view.version_at(record, VersionNumber(version.version.get() - 1))?;
+            }
+            if !version.is_closed() {
+                versions.push(version);
+            }
+        }
+    }
+    Ok(versions)
 }
 
 /// Returns the records that are or were listed and those that they were ever merged into, or `None`
@@ -219,7 +274,7 @@ fn any_list(
 }
 
 /// For each list, the day and the period for which it has been checked.
-type Checked = BTreeMap<String, (CalendarDate, u16)>;
+type Checked = BTreeMap<String, (CalendarDate, Option<u16>)>;
 
 pub(crate) fn expiry_job() -> Job {
     Job::new(
@@ -247,13 +302,16 @@ async fn expire(service: &Service, checked: &mut Checked) -> Result<Outcome, Err
     })?;
     for list in lists {
         let purpose = service.read_local(|view| Grant::of(view, &list.id))?;
-        let Some((purpose, days)) =
-            purpose.and_then(|it| Some((it.clone(), it.terms.listing_days?)))
-        else {
+        let Some(mut purpose) = purpose else {
             continue;
         };
-        let mark = (CalendarDate::in_viet_nam(now), days);
-        let mut from = Some(PersonId(0)).filter(|_| checked.get(&list.to_string()) != Some(&mark));
+        let mark = (CalendarDate::in_viet_nam(now), purpose.terms.listing_days);
+        if checked.get(&list.to_string()) == Some(&mark) {
+            continue;
+        }
+        purpose.terms =
+            service.read_local(|view| list_terms(view, &list.organisation, &purpose))?;
+        let mut from = purpose.terms.listing_days.and(Some(PersonId(0)));
         while let Some(first) = from {
             from = expire_page(service, (&list, &purpose), first, now).await?;
             outcome = Outcome::Done;
