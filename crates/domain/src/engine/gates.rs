@@ -184,6 +184,10 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// Documents omit or mark what is only inferred, and what an open request may take back.
+    DocumentMarks: RELEASE_0_5, Enabled;
+    /// A correction may leave out a representative whose authority a death or an adoption ended.
+    EndedAuthority: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -10,6 +10,7 @@ mod entries;
 mod events;
 mod family;
 mod feeds;
+mod papers;
 mod past;
 mod reversals;
 mod town;
@@ -121,6 +122,7 @@ struct History {
     entries: Entries,
     counts: Counts,
     feeds: feeds::Feeds,
+    papers: papers::Papers,
     verdict: Verdict,
     steps: Vec<Step>,
     /// Every block that was sent, including reversals.
@@ -266,6 +268,8 @@ impl History {
             self.entries.note(command, &self.town, &town, verdict);
             self.entries.follow_amendments(view, &self.town, &town);
         }
+        self.papers
+            .check(command.as_ref(), view, [&self.town, &town], verdict);
         if verdict.applies && !town.records.is_empty() && verdict.step + 1 >= self.checks_from {
             family::check(&town, verdict);
             self.entries.check(&town, verdict);

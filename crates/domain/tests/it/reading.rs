@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banyan_domain::person::{Reading, card_residence, read, read_for_office};
+use banyan_domain::person::{Certainty, Inference, Reading, card_residence, read, read_for_office};
 use banyan_domain::*;
 
 use crate::fixtures::{NOON, day, death_of, link_of, named, person, province, registration, today};
@@ -218,4 +218,96 @@ fn a_card_has_the_permanent_then_the_temporary_then_the_current_residence() {
     }
     data.permanent_residence = province("40");
     assert_eq!(card_residence(&data, on).unwrap().1, &province("40"));
+}
+
+/// A head, and the wife and son of whom a list gives only their relation to him.
+fn listed_family(office: &mut Office) -> [Pin; 3] {
+    let home = Place {
+        ward: WardCode::new("16663").ok(),
+        district: DistrictCode::new("412").ok(),
+        ..province("40")
+    };
+    let mut member = |data: PersonData, relation, head| {
+        office.form(PersonData {
+            permanent_residence: home.clone(),
+            household: Household::new(None, relation, None, head, Vec::new()).ok(),
+            ..data
+        })
+    };
+    let pin = member(man("Cao Văn Bình", "1960-01-14"), Relation::Head, None);
+    let head = Some(named("Cao Văn Bình", Some(pin)));
+    let wife = person("Lã Thị Nhàn", "1962-04-17", Sex::Female, &province("40"));
+    let wife = member(wife, Relation::Spouse, head.clone());
+    let son = member(man("Trịnh Văn Khôi", "1986-03-28"), Relation::Child, head);
+    [pin, wife, son]
+}
+
+#[test]
+fn a_listed_relative_is_inferred_until_an_office_registers_the_link() {
+    use PersonField::{Father, MaritalStatus, Spouse};
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let [head, wife, son] = listed_family(&mut office);
+    let known = |office: &Office| {
+        let fields = [(son, Father), (wife, Spouse), (head, MaritalStatus)];
+        fields.map(|(pin, field)| office.read(pin, today()).certainty(field))
+    };
+    let listed = Certainty::Inferred(Inference::ListedRelation);
+    assert_eq!(known(&office), [listed; 3]);
+    office.link(RelationshipKind::Parentage, son, head, "1986-05-01");
+    assert_eq!(known(&office), [Certainty::Stated, listed, listed]);
+    office.link(RelationshipKind::Marriage, head, wife, "1984-02-03");
+    assert_eq!(known(&office), [Certainty::Stated; 3]);
+}
+
+#[test]
+fn a_listed_wife_is_only_inferred_to_be_a_widow() {
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let [head, wife, _] = listed_family(&mut office);
+    office.send(death_of(head, TODAY, Place::default()), today());
+    let reading = office.read(wife, today());
+    assert!(reading.is_inferred(PersonField::MaritalStatus) && reading.marriage_end.is_some());
+    assert_eq!(reading.stated_marriage_end(&office.0.view), Ok(None));
+}
+
+#[test]
+fn a_representative_on_a_form_ends_with_either_death() {
+    for (level, dies) in LEVELS.into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
+        let mut office = Office::at(level);
+        let uncle = office.form(man("Lã Văn Hộ", "1971-02-15"));
+        let child = office.form(PersonData {
+            legal_representative: Some(named("Lã Văn Hộ", Some(uncle))),
+            ..man("Lã Văn An", "2015-01-14")
+        });
+        office.send(
+            death_of([uncle, child][dies], TODAY, Place::default()),
+            today(),
+        );
+        office.correct(child, None, |it| it.religion = Religion::new("01").ok());
+        assert_eq!(office.representative(child, today()), None);
+        assert!(office.representative(child, day("2020-01-01")).is_some());
+    }
+}
+
+#[test]
+fn an_adoption_ends_a_guardianship_that_an_earlier_release_left_open() {
+    let mut office = Office::at(FeatureLevel::RELEASE_0_4);
+    let pins @ [ward, _] = office.childhood();
+    let adopter = office.form(man("Lã Văn Hộ", "1971-02-15"));
+    let adoption = LinkPersons {
+        bond: RelationshipKind::Adoption,
+        pin: ward,
+        other: adopter,
+        date: day("2012-03-04"),
+        place: Place::default(),
+        parents_consent: true,
+        child_consents: true,
+    };
+    office.send(Command::LinkPersons(adoption.into()), day("2012-03-04"));
+    for (on, holds) in [(day("2012-03-03"), true), (day("2012-03-04"), false)] {
+        assert_eq!(office.representative(ward, on).is_some(), holds);
+        assert_eq!(
+            pins.map(|it| office.read(it, on).record.links[0].holds()),
+            [holds; 2]
+        );
+    }
 }

@@ -3,9 +3,11 @@
 //! Apply stores what follows from commands. What depends on the day, or on a record that has no
 //! link to this one, is worked out here. Readers only select and format it.
 
+pub(crate) mod authority;
 pub(crate) mod certainty;
 pub(crate) mod guardianship;
 mod marriage;
+mod requests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,6 +30,8 @@ pub struct Reading {
     pub relatives: Vec<Relative>,
     /// What left the person unmarried, if that is known.
     pub marriage_end: Option<LinkEnd>,
+    /// The stored legal representative, if a death or an adoption has ended that authority.
+    pub former_representative: Option<RelatedPerson>,
     later_stay: Option<TemporaryStay>,
     inferred: Vec<(PersonField, certainty::Inference)>,
 }
@@ -56,6 +60,28 @@ pub enum DoubtCause {
     PinDue,
     /// A claim names one successor of a split ward, and no office has settled the address.
     UnsettledWard,
+    /// A request is open to take back the event that entered the value, or to correct its date.
+    RevertRequested,
+    /// Such a request is open in another record that the event touched.
+    RevertRequestedElsewhere,
+}
+
+impl DoubtCause {
+    /// Whether only other records raise the doubt. It then concerns only the newest version, and
+    /// comes and goes without an event.
+    #[must_use]
+    pub const fn is_from_others(self) -> bool {
+        matches!(
+            self,
+            Self::MarriageDisputed | Self::RevertRequestedElsewhere
+        )
+    }
+
+    /// Whether an open request to take back an event raises the doubt.
+    #[must_use]
+    pub const fn is_request_to_revert(self) -> bool {
+        matches!(self, Self::RevertRequested | Self::RevertRequestedElsewhere)
+    }
 }
 
 /// A registered person whom a field names.
@@ -86,8 +112,13 @@ pub fn read(
         let cause = DoubtCause::MarriageDisputed;
         doubts.extend(["marital_status", "spouse"].map(|field| Doubt { field, cause }));
     }
+    doubts.extend(requests::own(view, stored)?);
+    if is_newest {
+        doubts.extend(requests::of_others(view, stored)?);
+    }
     let mut record = stored.clone();
     guardianship::lapse(view, &mut record, day)?;
+    let former_representative = authority::end(view, &mut record, day)?;
     let data = Arc::make_mut(&mut record.data);
     // A widow's form may still name her husband.
     if data.marital_status == Some(MaritalStatus::DivorcedOrWidowed) {
@@ -99,6 +130,7 @@ pub fn read(
         marriage_end: marriage::end(view, stored)?,
         later_stay: other_stay.filter(|it| !it.is_over(day)),
         inferred: certainty::inferred(view, stored)?,
+        former_representative,
         record,
         doubts,
     })
@@ -119,6 +151,9 @@ pub fn read_for_office(
     // Earlier levels refuse a correction that omits the stored guardian.
     if guardianship::concerns(record) && Feature::GuardianshipLapses.is_on(view.features()?) {
         guardianship::lapse(view, record, day)?;
+        if Feature::EndedAuthority.is_on(view.features()?) {
+            authority::end(view, record, day)?;
+        }
     }
     marriage::end(view, record)
 }
@@ -251,6 +286,32 @@ fn holder(view: &dyn View, named: &RelatedPerson) -> Result<Option<PersonVersion
     let record = id.map_or(Ok(None), |id| view.version(id))?;
     let kept = record.as_ref().and_then(PersonVersion::merged_into);
     kept.map_or(Ok(record), |kept| view.version(kept))
+}
+
+/// Whether a relative as a record names them is this person: by number, or else by a name that the
+/// person has had.
+fn names(
+    view: &dyn View,
+    named: &RelatedPerson,
+    person: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    if named.pin.is_some() && named.pin == person.pin {
+        return Ok(true);
+    }
+    if let Some(holder) = holder(view, named)?.filter(|it| !it.is_voided()) {
+        return Ok(holder.person == person.merged_into().unwrap_or(person.person));
+    }
+    let name = named.name.folded();
+    if name == person.data.name.folded() {
+        return Ok(true);
+    }
+    for record in person.all_records() {
+        let versions = super::history(view, record)?;
+        if versions.iter().any(|it| it.data.name.folded() == name) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Gives each relative their current PIN, and removes the numbers of deleted and voided ones.

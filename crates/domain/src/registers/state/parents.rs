@@ -1,6 +1,7 @@
 //! Whether a parent has access to a minor child's documents.
 
 use crate::engine::gates::Feature;
+use crate::person::state::reading::authority::adopted;
 use crate::person::state::reading::guardianship::came_of_age;
 use crate::registers::ParentBar;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -66,7 +67,11 @@ pub fn has_parental_access(
     let is_parent = adopters.contains(&parent.person)
         || holding(child, Tie::Parent).contains(&parent.person)
             && (adopters.is_empty() || spouses.any(|it| adopters.contains(&it.person)));
-    let guardians = holding(child, Tie::Guardian);
+    let guardians = child
+        .links
+        .iter()
+        .filter(|it| it.tie == Tie::Guardian && it.holds() && adopted(child, it, day).is_none());
+    let guardians = Vec::from_iter(guardians.map(|it| it.person));
     // A bar names the parent by PIN, and needs the feature. Nobody has access who cannot be barred.
     let can_be_barred = parent.pin.is_some() && Feature::ParentBars.is_on(view.features()?);
     Ok(is_parent

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::person::{DoubtCause, read};
+use banyan_domain::person::read;
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::sharing::{Notice, Step, Subscriber};
@@ -163,9 +163,7 @@ impl Answer {
         day: CalendarDate,
     ) -> Self {
         let mut facts = read(view, version, day).unwrap().with_later_stay();
-        facts
-            .doubts
-            .retain(|it| it.cause != DoubtCause::MarriageDisputed);
+        facts.doubts.retain(|it| !it.cause.is_from_others());
         let doubts = facts.under_review(fields.iter().map(|it| it.label()));
         Self(facts.record, doubts)
     }

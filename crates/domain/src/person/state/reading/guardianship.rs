@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use super::holder;
+use super::{authority, holder};
 use crate::RelationshipRole::{Guardian, Ward};
+use crate::engine::gates::Feature;
 use crate::{
     CalendarDate, CommandName, CorrectPerson, Link, LinkEnd, LinkEnding, PersonVersion,
     RelatedPerson, VersionNumber, View, ViewFault,
@@ -92,7 +93,7 @@ pub(crate) fn lapse(
 }
 
 /// Whether the paper that introduced a representative is about a time before `day`.
-fn was_named_before(
+pub(super) fn was_named_before(
     view: &dyn View,
     record: &PersonVersion,
     named: &RelatedPerson,
@@ -130,6 +131,9 @@ pub(crate) fn as_stored(
     }
     let mut shown = stored.clone();
     lapse(view, &mut shown, day)?;
+    if *sent != shown.data.legal_representative && Feature::EndedAuthority.is_on(view.features()?) {
+        authority::end(view, &mut shown, day)?;
+    }
     Ok((*sent == shown.data.legal_representative).then(|| {
         let mut command = command.clone();
         let data = Arc::make_mut(&mut command.data);

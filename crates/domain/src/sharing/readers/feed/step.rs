@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Read;
 use crate::civil::rules::link;
-use crate::person::state::reading::{DoubtCause, read, recorded_doubts};
+use crate::person::state::reading::{read, recorded_doubts};
 use crate::sharing::directory::SharedField;
 use crate::{
     CalendarDate, CommandName, DeathDate, DeathKind, Event, EventKind, FIELDS, FieldValue, Link,
@@ -207,6 +207,7 @@ impl Step {
         let has_guardian = fields.contains(&SharedField::LegalRepresentative);
         if (&before.data, &before.death) == (&after.data, &after.death)
             && recorded_doubts(before) == recorded_doubts(after)
+            && before.revision.request == after.revision.request
             && (!has_guardian || before.links == after.links)
         {
             return Ok(false);
@@ -214,9 +215,9 @@ impl Step {
         let day = CalendarDate::in_viet_nam(self.event.time);
         let answer = |version| {
             let mut facts = read(view, version, day)?.with_later_stay();
-            // Other records raise this doubt, and only about the newest version.
+            // Other records raise these doubts, and only about the newest version.
             let doubts = &mut facts.doubts;
-            doubts.retain(|it| it.cause != DoubtCause::MarriageDisputed);
+            doubts.retain(|it| !it.cause.is_from_others());
             let doubted = facts.under_review(fields.iter().map(|it| it.label()));
             Ok::<_, ViewFault>((facts.record, doubted))
         };
