@@ -261,6 +261,7 @@ impl Page {
         v1::GetPersonRequest {
             number: Some(v1::get_person_request::Number::Pin(number.to_owned())),
             purpose: self.purpose(),
+            inferred: true,
             ..Default::default()
         }
     }

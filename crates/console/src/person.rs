@@ -250,6 +250,16 @@ pub(crate) fn findings(page: &Page, findings: &[v1::Finding]) -> Markup {
     }
 }
 
+/// Names the details that no source has stated.
+pub(crate) fn inferred(page: &Page, person: &v1::PersonVersion) -> Markup {
+    let labels = person.inferred.iter();
+    let labels = ui::join(
+        ", ",
+        labels.map(|it| page.t(&format!("field.{it}")).to_owned()),
+    );
+    html! { @if !labels.is_empty() { p.notice { (page.tf("documents.inferred", &[&labels])) } } }
+}
+
 pub(crate) fn finding_text(page: &Page, finding: &v1::Finding) -> String {
     let item = finding
         .field

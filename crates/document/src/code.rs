@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::keys::ALGORITHM;
+use crate::words::{UNCONFIRMED, UNDER_REVIEW};
 use crate::{KeyError, KeySet, Kind, SLIP, SigningKey};
 
 /// More than a QR code holds, with room for line breaks.
@@ -78,6 +79,10 @@ pub struct Claims {
     pub facts: BTreeMap<String, String>,
     /// The [`digest`] of all printed facts.
     pub digest: String,
+    /// The document omits or marks what the registry only inferred. Those issued below feature
+    /// level 5 do not, and are verified by the rules of their time.
+    #[serde(default, rename = "marks", skip_serializing_if = "std::ops::Not::not")]
+    pub has_marks: bool,
 }
 
 /// The claims of a code whose signature matches.
@@ -110,7 +115,7 @@ impl Verified {
 }
 
 fn may_be_dropped(name: &str, value: &str) -> bool {
-    value.len() > LONG_FACT_BYTES && !["name", "under_review"].contains(&name)
+    value.len() > LONG_FACT_BYTES && !["name", UNDER_REVIEW, UNCONFIRMED].contains(&name)
 }
 
 impl Claims {

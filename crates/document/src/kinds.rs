@@ -49,7 +49,7 @@ pub const KINDS: &[Kind] = &[
         facts: "*name *pin *birth_date *sex nationalities ethnicity religion blood_group \
                 marital_status birth_registration_place native_place permanent_residence \
                 ?current_residence father ?father_pin mother ?mother_pin ?spouse \
-                ?legal_representative *?under_review",
+                ?legal_representative *?under_review *?unconfirmed",
     },
     Kind {
         subject: Subject::Birth,
@@ -59,7 +59,7 @@ pub const KINDS: &[Kind] = &[
         facts: "*name *pin *birth_date *sex nationalities ethnicity *?life_status birth_place \
                 native_place *father ?father_birth_date ?father_pin *mother ?mother_birth_date \
                 ?mother_pin ?adoptive_parents birth_registration_place *source \
-                ?source_number ?recorded_date *?under_review",
+                ?source_number ?recorded_date *?under_review *?unconfirmed",
     },
     Kind {
         subject: Subject::Death,
@@ -67,7 +67,7 @@ pub const KINDS: &[Kind] = &[
         prefix: "KT",
         valid_days: None,
         facts: "*name *pin *birth_date *sex nationalities *death_date death_place ?source \
-                ?source_number ?recorded_date *?under_review",
+                ?source_number ?recorded_date *?under_review *?unconfirmed",
     },
     Kind {
         subject: Subject::Marriage,
@@ -76,7 +76,8 @@ pub const KINDS: &[Kind] = &[
         valid_days: None,
         facts: "*name *pin *birth_date sex nationalities *spouse *spouse_pin spouse_birth_date \
                 spouse_nationalities *marriage_date *marriage_state *?marriage_end_date \
-                marriage_place ?source ?source_number ?recorded_date *?under_review",
+                marriage_place ?source ?source_number ?recorded_date *?under_review \
+                *?unconfirmed",
     },
     Kind {
         subject: Subject::MaritalStatus,
@@ -84,7 +85,8 @@ pub const KINDS: &[Kind] = &[
         prefix: "HN",
         valid_days: Some(180),
         facts: "*name *pin *birth_date *sex nationalities permanent_residence *marital_status \
-                *?spouse ?spouse_pin ?marriage_date ?marriage_end_date *?under_review",
+                *?spouse ?spouse_pin ?marriage_date ?marriage_end_date *?under_review \
+                *?unconfirmed",
     },
     Kind {
         subject: Subject::Residence,
@@ -94,14 +96,15 @@ pub const KINDS: &[Kind] = &[
         facts: "*name *pin *birth_date sex ethnicity religion native_place \
                 birth_registration_place *permanent_residence *?temporary_residence \
                 *?temporary_from_date *?temporary_until_date ?current_residence *?under_review \
-                ?head_pin ?member",
+                *?unconfirmed ?head_pin ?member",
     },
     Kind {
         subject: Subject::CardApplication,
         name: "card-receipt",
         prefix: "CC",
         valid_days: Some(180),
-        facts: "*name *pin *birth_date *card_file card_ground *applied_date *due_date card_office",
+        facts: "*name *pin *birth_date *card_file card_ground *applied_date *due_date card_office \
+                *?under_review *?unconfirmed",
     },
 ];
 

@@ -35,6 +35,7 @@ fn claims() -> Claims {
         officer: "lan".into(),
         facts: [("name".into(), "Lô Thị An".into())].into(),
         digest: digest("CT-1", &facts("Lô Thị An", "00")),
+        has_marks: false,
     }
 }
 

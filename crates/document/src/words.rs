@@ -8,6 +8,35 @@ use banyan_wire::v1::{DocumentFact, IssuedDocument};
 
 use crate::SLIP;
 
+/// The fact that lists the facts in doubt.
+pub const UNDER_REVIEW: &str = "under_review";
+/// The fact that lists those that no source has stated.
+pub const UNCONFIRMED: &str = "unconfirmed";
+
+/// A fact of a document that the registry does not vouch for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Mark {
+    pub fact: String,
+    /// Otherwise no source has stated it.
+    pub is_doubted: bool,
+}
+
+impl Mark {
+    /// The marks among a document's facts.
+    pub fn all(facts: &[DocumentFact]) -> Vec<Self> {
+        let lists = facts
+            .iter()
+            .filter(|it| [UNDER_REVIEW, UNCONFIRMED].contains(&it.name.as_str()));
+        let marks = lists.flat_map(|list| {
+            list.value.split(' ').map(|fact| Self {
+                fact: fact.into(),
+                is_doubted: list.name == UNDER_REVIEW,
+            })
+        });
+        marks.collect()
+    }
+}
+
 /// The columns of `words.txt`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
@@ -46,7 +75,7 @@ impl Language {
             _ if value.is_empty() => unknown.into(),
             "ethnicity" => listed(&ETHNICITIES).unwrap_or(unknown).into(),
             "religion" => listed(&RELIGIONS).unwrap_or(unknown).into(),
-            "under_review" => Vec::from_iter(parts.map(|it| self.label(it))).join("; "),
+            UNDER_REVIEW | UNCONFIRMED => Vec::from_iter(parts.map(|it| self.label(it))).join("; "),
             _ if name.ends_with("nationalities") => Vec::from_iter(parts.map(country)).join(", "),
             _ if name.ends_with("_date") => Vec::from_iter(value.rsplit('-')).join("/"),
             "intake_time" if let Some((day, time)) = value.split_once(' ') => {
@@ -54,6 +83,16 @@ impl Language {
             }
             _ => value.into(),
         }
+    }
+
+    /// Tells a clerk which entry would settle a marked fact.
+    pub fn advice(self, mark: &Mark) -> String {
+        let advice = match self.find(&format!("settle.{}", mark.fact)) {
+            _ if mark.is_doubted => self.label("settle.doubted"),
+            Some(advice) => advice,
+            None => self.label("settle.assumed"),
+        };
+        format!("{}: {advice}", self.label(&mark.fact))
     }
 
     /// The labels and values of a document's facts, then those of its issue.
@@ -90,13 +129,19 @@ impl Language {
     }
 }
 
-/// The facts as they are printed: a member's date of birth and PIN follow the name on its line.
+/// The facts as they are printed: a member's details follow the name on its line.
 pub fn lines(facts: &[DocumentFact]) -> Vec<(&str, String)> {
     let mut lines = Vec::<(&str, String)>::new();
     for DocumentFact { name, value } in facts {
         match lines.last_mut() {
             Some((_, line)) if name.starts_with("member_") => {
-                *line = format!("{line} · {}", Language::Vietnamese.value(name, value));
+                let mut words = vec![Language::Vietnamese.value(name, value)];
+                words.extend(
+                    Language::English
+                        .find(&format!("{name}={value}"))
+                        .map(String::from),
+                );
+                *line = format!("{line} · {}", words.join(" / "));
             }
             _ => lines.push((name, value.clone())),
         }

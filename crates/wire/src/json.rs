@@ -99,6 +99,9 @@ pub struct Person {
     /// `remarriage`. Not in histories.
     #[serde(skip_serializing_if = "Option::is_none")]
     marriage_ended: Option<String>,
+    /// The fields of `data` whose values no source has stated. Only if a look-up asks for them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    inferred: Vec<String>,
     /// The principal that this person acts as.
     #[serde(skip_serializing_if = "String::is_empty")]
     officer: String,
@@ -218,6 +221,7 @@ impl Person {
                 person.marriage_ended().as_str_name(),
                 "LINK_ENDING_",
             )),
+            inferred: person.inferred.clone(),
             officer: person.officer.clone(),
             findings: findings(&person.findings),
             withheld: person.withheld.clone(),

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use banyan_document::KINDS;
 use banyan_document::words::Language::English;
+use banyan_document::words::Mark;
 use banyan_wire::v1::{self, command::Kind};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
@@ -73,6 +74,9 @@ pub(super) struct Issued<'a> {
     file: &'a str,
     document: &'a v1::IssuedDocument,
     code: String,
+    /// The entry that would settle each fact that the document omits or marks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    advice: Vec<String>,
 }
 
 async fn issue(
@@ -102,15 +106,25 @@ async fn issue(
         file: &name,
         document: &document,
         code: issued.code,
+        advice: Mark::all(&document.facts).iter().map(advice).collect(),
     };
     global.output().answer(&shape, || {
-        format!(
-            "{}{}\nWrote {name}.",
-            specimen(&document),
-            describe(&document)
-        )
+        let mut lines = vec![specimen(&document) + &describe(&document)];
+        lines.extend(shape.advice.iter().cloned());
+        lines.push(format!("Wrote {name}."));
+        lines.join("\n")
     });
     Ok(Exit::Done)
+}
+
+fn advice(mark: &Mark) -> String {
+    let command = match mark.fact.as_str() {
+        _ if mark.is_doubted => "person get",
+        "father" | "mother" => "parentage register",
+        "spouse" | "marital_status" => "marriage register",
+        _ => "person correct --confirm",
+    };
+    format!("{} See `banyan {command}`.", English.advice(mark))
 }
 
 /// A line of warning for a specimen, and otherwise nothing.

@@ -199,6 +199,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
         known_at_ms,
         true_on,
         place_dates: !global.output().json,
+        inferred: true,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let read = match &session.node {

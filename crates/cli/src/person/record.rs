@@ -117,6 +117,8 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     if let Some(data) = &person.data {
         field_rows(&mut rows, data.clone(), person.marriage_ended());
     }
+    let inferred = Vec::from_iter(person.inferred.iter().map(|it| label(it)));
+    rows.row("only inferred", &inferred.join(", "));
     rows.row(
         "life status",
         &word(person.life_status().as_str_name(), "LIFE_STATUS_"),

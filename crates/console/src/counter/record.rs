@@ -31,6 +31,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
         (jobs::actions(&page, &subject, &residence))
         @for notice in notices { (notice) }
         (person::findings(&page, &subject.findings))
+        (person::inferred(&page, &subject))
         .split {
             div { (details) (merged(&page, &subject)) }
             div #papers {

@@ -5,14 +5,15 @@ use axum::extract::Path;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use banyan_document::Kind;
+use banyan_document::words::Mark;
 use banyan_domain::{CommandName as Name, PersonId};
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Markup, html};
 
-use super::title;
+use super::{title, wording};
 use crate::{Failure, Page, Reply, ui};
 
-fn offer(page: &Page, person: u64) -> Vec<(&'static Kind, Option<ErrorDetail>)> {
+fn offer(page: &Page, person: u64) -> Vec<(&'static Kind, Result<Vec<Mark>, ErrorDetail>)> {
     let found = page.service().documents_for(page.actor(), PersonId(person));
     found.ok().flatten().map(|it| it.1).unwrap_or_default()
 }
@@ -33,7 +34,7 @@ pub(crate) fn button(page: &Page, kind: &str, person: u64) -> Markup {
 
 fn buttons(page: &Page, kinds: &[&str], person: u64) -> Markup {
     let mut offer = offer(page, person);
-    offer.retain(|(kind, refusal)| refusal.is_none() && kinds.contains(&kind.name));
+    offer.retain(|(kind, marks)| marks.is_ok() && kinds.contains(&kind.name));
     html! { @for (kind, _) in offer { (link(page, kind.name, person, true)) } }
 }
 
@@ -78,14 +79,17 @@ fn list(page: &Page, person: u64, with_terms: bool) -> Markup {
     html! {
         @if !offer.is_empty() {
             ul.documents {
-                @for (kind, refusal) in offer {
+                @for (kind, marks) in offer {
                     li {
-                        @if let Some(refusal) = refusal {
+                        @if let Err(refusal) = &marks {
                             (title(page.language, kind.name).unwrap_or_default())
-                            p.hint { (page.error_text(&refusal)) }
+                            p.hint { (page.error_text(refusal)) }
                         } @else {
                             (link(page, kind.name, person, false))
                             @if with_terms { p.hint { (term(kind)) } }
+                        }
+                        @for mark in marks.iter().flatten().filter(|_| !with_terms) {
+                            p.hint { (wording(page.language).advice(mark)) }
                         }
                     }
                 }

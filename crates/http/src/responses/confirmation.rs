@@ -30,9 +30,13 @@ shapes! {
         members: Vec<StatedMember> = list(it.members, sent)?,
         issued: Option<String> = it.issued.as_ref().map(date),
         expires: Option<String> = it.expires.as_ref().map(date),
+        under_review: Vec<String> = it.under_review,
+        unconfirmed: Vec<String> = it.unconfirmed,
     }
     StatedMember => StatedMember {
         relation: String = word(it.relation().as_str_name(), "RELATION_"),
         name: String = it.name,
+        relation_text: Option<String> = given(it.relation_text),
+        mark: Option<String> = given(it.mark),
     }
 }

@@ -148,12 +148,129 @@ fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
             .unwrap()
             .claims;
         claims.facts.retain(|name, _| is_old(name));
+        claims.has_marks = false;
         claims.digest = banyan_document::digest(&claims.jti, &facts);
         assert_eq!(
             validity(&api, &json!({"code": claims.sign(&key).unwrap()})),
             "valid"
         );
     }
+}
+
+#[test]
+fn a_listed_parent_is_omitted_and_an_earlier_extract_that_names_him_still_verifies() {
+    let api = Api::start(1, "");
+    let head = adult(
+        &api,
+        "An",
+        "male",
+        json!({"household": {"relation": "head"}}),
+    );
+    let listed = |relation| json!({"household": {"relation": relation, "head": {"name": name("An"), "pin": head}}});
+    let wife = adult(&api, "Ba", "female", listed("spouse"));
+    let son = api.person(with(
+        data("Ca", "2015-03-04", "male", &vinh()),
+        listed("child"),
+    ));
+    refuses(&api, "marital-status", &wife, "status_inferred");
+    let notice = issue(&api, "pin-notice", &wife);
+    assert_eq!(
+        ["spouse", "unconfirmed"].map(|it| fact(&notice, it)),
+        [None, Some("marital_status spouse")]
+    );
+    let extract = issue(&api, "birth-extract", &son);
+    assert_eq!(
+        ["father", "father_pin", "unconfirmed"].map(|it| fact(&extract, it)),
+        [Some(""), None, Some("father")]
+    );
+    let checked = verify(&api, BANK, &extract);
+    assert_eq!(checked["validity"], "valid");
+    assert_eq!(fact(&checked, "unconfirmed"), Some("father"));
+
+    // Sign what release 0.4.0 printed.
+    let read = |file| std::fs::read_to_string(api.cluster.tls_dir(0).join(file)).unwrap();
+    let key = SigningKey::parse(&read(KEY_FILE)).unwrap();
+    let keys = KeySet::parse(&read(KEY_SET_FILE)).unwrap();
+    let mut claims = keys
+        .verify(extract["code"].as_str().unwrap())
+        .unwrap()
+        .claims;
+    let printed = extract["document"]["facts"].as_array().unwrap().iter();
+    let printed = printed.map(|it| (it["name"].as_str().unwrap(), it["value"].as_str().unwrap()));
+    let father = [
+        ("father", "Tạ Đình An"),
+        ("father_birth_date", "1990-02-03"),
+        ("father_pin", head.as_str()),
+    ];
+    let facts = printed.filter(|(name, _)| !["father", "unconfirmed"].contains(name));
+    let facts = facts
+        .chain(father)
+        .map(|(name, value)| banyan_wire::v1::DocumentFact {
+            name: name.into(),
+            value: value.into(),
+        });
+    claims.digest = banyan_document::digest(&claims.jti, &Vec::from_iter(facts));
+    claims.facts.remove("unconfirmed");
+    claims.facts.insert("father".into(), "Tạ Đình An".into());
+    for (has_marks, expected) in [(false, "valid"), (true, "outdated")] {
+        claims.has_marks = has_marks;
+        let code = json!({"code": claims.sign(&key).unwrap()});
+        assert_eq!(validity(&api, &code), expected);
+    }
+}
+
+#[test]
+fn a_request_to_take_back_a_death_stops_the_papers_of_both_spouses() {
+    let api = Api::start(1, "");
+    let [wife, husband] =
+        [("An", "female"), ("Ba", "male")].map(|(given, sex)| adult(&api, given, sex, json!({})));
+    let couple = json!({"pin": wife, "other_pin": husband, "date": "2015-06-15"});
+    api.accepts(CENTRE, "register_marriage", couple);
+    let death = json!({"kind": "deceased", "date": day(0)});
+    api.accepts(
+        CENTRE,
+        "record_death",
+        json!({"pin": husband, "death": death}),
+    );
+    let papers = [("death-extract", &husband), ("marital-status", &wife)];
+    let issued = papers.map(|(kind, pin)| issue(&api, kind, pin));
+    let take_step = |step: &str| {
+        let event = json!({"pin": husband, "version": 3, "reason": "Wrong man"});
+        let mut request = api.submission("revert_event", event);
+        request["command"][step] = request["command"]["revert_event"].take();
+        api.ok(CENTRE, "/commands", &request);
+    };
+
+    take_step("request_revert");
+    for (kind, pin) in papers {
+        refuses(&api, kind, pin, "revert_requested");
+    }
+    assert_eq!(
+        fact(&issue(&api, "pin-notice", &wife), "under_review"),
+        Some("marital_status spouse")
+    );
+    assert_eq!(
+        issued.each_ref().map(|it| validity(&api, it)),
+        ["outdated"; 2]
+    );
+    take_step("withdraw_revert");
+    assert_eq!(issued.each_ref().map(|it| validity(&api, it)), ["valid"; 2]);
+}
+
+#[test]
+fn a_confirmation_prints_the_relation_as_it_was_entered() {
+    let api = Api::start(1, "");
+    let [head, bride] = ["An", "Ba"].map(|given| adult(&api, given, "female", json!({})));
+    let members = json!([{"pin": bride, "relation": "other", "relation_text": "Con dâu"}]);
+    let home = with(vinh(), json!({"detail": "1 Thử"}));
+    let household =
+        json!({"pin": head, "place": home, "date": day(-9), "consented": true, "members": members});
+    api.accepts(CENTRE, "register_household", household);
+    let issued = issue(&api, "residence", &bride);
+    assert_eq!(fact(&issued, "member_relation"), Some("Con dâu"));
+    let older = api.ok(WARD, "/confirmations/issue", &json!({"pin": bride}));
+    assert_eq!(older["statement"]["members"][1]["relation_text"], "Con dâu");
+    assert_eq!([issued, older].map(|it| validity(&api, &it)), ["valid"; 2]);
 }
 
 #[test]

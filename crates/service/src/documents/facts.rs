@@ -3,8 +3,11 @@
 //! Verification gathers the facts again, so a change to how a value is written here outdates the
 //! documents in use. Wording belongs in `banyan_document::words`.
 
+mod marks;
+
 use std::collections::BTreeMap;
 
+use banyan_document::words::{UNCONFIRMED, UNDER_REVIEW};
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::engine::Feature;
@@ -12,9 +15,9 @@ use banyan_domain::person::{DoubtCause, Reading, read};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::units::PlaceOf;
 use banyan_domain::{
-    AreaCode, CalendarDate, CommandName, Ethnicity, FieldValue, LifeStatus, Link, LinkEnding,
-    MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance, RelationshipRole,
-    Religion, Section, UnitsOn, VersionNumber, View as _, ViewFault,
+    AreaCode, CalendarDate, CommandName, Ethnicity, FieldValue, LifeStatus, Link, LinkEnd,
+    LinkEnding, MaritalStatus, PersonData, PersonField, PersonId, PersonVersion, Provenance,
+    RelationshipRole, Religion, Section, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::pin_to_wire;
@@ -35,6 +38,8 @@ pub(super) struct Stated {
     pub(super) named: Vec<PersonId>,
     /// An area that may issue the document wherever the person lives.
     pub(super) handled_in: Option<AreaCode>,
+    /// See [`Claims::has_marks`](banyan_document::Claims::has_marks).
+    pub(super) has_marks: bool,
 }
 
 enum Stop {
@@ -62,7 +67,10 @@ struct Gatherer<'a> {
     units: UnitsOn<'a>,
     issued: CalendarDate,
     today: CalendarDate,
+    /// What left the person unmarried, if the document may say so.
+    marriage_end: Option<&'a LinkEnd>,
     values: BTreeMap<&'static str, String>,
+    marks: marks::Marks,
     stated: Stated,
 }
 
@@ -73,18 +81,28 @@ pub(super) fn gather(
     person: &PersonVersion,
     issued: CalendarDate,
     today: CalendarDate,
+    has_marks: bool,
 ) -> Result<Result<Stated, Refusal>, ViewFault> {
-    let (units, values, stated) = (view.units()?.on(issued), BTreeMap::new(), Stated::default());
+    let reading = &read(view, person, today)?;
+    let marriage_end = match has_marks {
+        true => reading.stated_marriage_end(view)?,
+        false => reading.marriage_end.as_ref(),
+    };
     match (Gatherer {
         view,
         kind,
         person,
-        reading: &read(view, person, today)?,
-        units,
+        reading,
+        units: view.units()?.on(issued),
         issued,
         today,
-        values,
-        stated,
+        marriage_end,
+        values: BTreeMap::new(),
+        marks: Vec::new(),
+        stated: Stated {
+            has_marks,
+            ..Stated::default()
+        },
     })
     .run()
     {
@@ -123,15 +141,18 @@ impl Gatherer<'_> {
             Subject::CardApplication => self.application()?,
             Subject::Intake => return Err(Refusal::NO_APPLICATION.into()),
         }
+        if self.stated.has_marks {
+            self.require_subject()?;
+        }
         // A node of an earlier release would find a document with these facts outdated.
         if Feature::DocumentDetails.is_on(self.view.features()?) {
-            self.details();
+            self.details()?;
         } else {
             self.stated
                 .facts
                 .retain(|it| !it.name.starts_with("member_"));
         }
-        self.doubts();
+        self.mark();
         let facts = self.kind.facts().filter_map(|(name, is_optional)| {
             let (value, name) = (self.values.remove(name).unwrap_or_default(), name.into());
             (!is_optional || !value.is_empty()).then_some(DocumentFact { name, value })
@@ -208,7 +229,6 @@ impl Gatherer<'_> {
         }
         // Such a person is neither divorced nor widowed.
         if self
-            .reading
             .marriage_end
             .iter()
             .any(|it| it.how == LinkEnding::Remarriage)
@@ -218,17 +238,24 @@ impl Gatherer<'_> {
         for info in Section::Family.fields() {
             if let FieldValue::Relative(Some(named)) = data.value(info.field)
                 && self.states(info.name)
+                && !self.omits(info.field)
             {
                 self.set(info.name, named.name.full());
                 let linked = self.reading.linked(info.field);
                 self.stated.named.extend(linked.map(|it| it.person));
             }
         }
+        // A node of an earlier release would find a notice without this name outdated.
+        if let Some(former) = &self.reading.former_representative
+            && !Feature::DocumentMarks.is_on(self.view.features()?)
+        {
+            self.set("legal_representative", former.name.full());
+        }
         Ok(())
     }
 
     /// Adds what identifies the parents, the term of a stay, and how a marriage ended.
-    fn details(&mut self) {
+    fn details(&mut self) -> Result<(), ViewFault> {
         let (reading, data) = (self.reading, &self.reading.record.data);
         for (field, named, [born, pin]) in [
             (
@@ -242,7 +269,11 @@ impl Gatherer<'_> {
                 ["mother_birth_date", "mother_pin"],
             ),
         ] {
+            if self.omits(field) {
+                continue;
+            }
             if let Some(parent) = reading.linked(field) {
+                self.mark_relative(parent, &[(born, PersonField::BirthDate)])?;
                 self.set(born, parent.data.birth_date);
                 self.set(pin, pin_to_wire(parent.pin.as_ref()));
             } else if reading.relatives.iter().all(|it| it.field != field) {
@@ -263,22 +294,14 @@ impl Gatherer<'_> {
                 .filter_map(|(name, day)| Some((name, day?.to_string())));
             self.values.extend(known);
         }
-        match reading.marriage_end.as_ref().map(|it| it.how) {
+        match self.marriage_end.map(|it| it.how) {
             _ if self.kind.subject != Subject::Pin => {}
             _ if data.marital_status != Some(MaritalStatus::DivorcedOrWidowed) => {}
             Some(LinkEnding::Death) => self.set("marital_status", "widowed"),
             Some(LinkEnding::Divorce) => self.set("marital_status", "divorced"),
             _ => {}
         }
-    }
-
-    /// Lists the stated facts that are in doubt. A disputed marriage is listed once, as the status.
-    fn doubts(&mut self) {
-        let names = self.kind.facts().map(|it| it.0).filter(|name| {
-            let mut doubts = self.reading.doubts.iter().filter(|it| it.field == *name);
-            doubts.any(|it| it.field != "spouse" || it.cause != DoubtCause::MarriageDisputed)
-        });
-        self.set("under_review", Vec::from_iter(names).join(" "));
+        Ok(())
     }
 
     fn source(&mut self, from: &Provenance) {
@@ -323,7 +346,8 @@ impl Gatherer<'_> {
 
     fn birth(&mut self) -> Result<(), ViewFault> {
         let person = self.person;
-        if person.data.father.is_none() && person.data.mother.is_none() {
+        let is_blank = |field| person.data.value(field).is_empty() || self.omits(field);
+        if is_blank(PersonField::Father) && is_blank(PersonField::Mother) {
             self.adoptive_parents()?;
         }
         for record in person.all_records() {
@@ -359,6 +383,11 @@ impl Gatherer<'_> {
             self.set("spouse_pin", pin_to_wire(spouse.pin.as_ref()));
             self.set("spouse_birth_date", spouse.data.birth_date);
             self.set("spouse_nationalities", nationalities(&spouse.data));
+            let facts = [
+                ("spouse_birth_date", PersonField::BirthDate),
+                ("spouse_nationalities", PersonField::Nationalities),
+            ];
+            self.mark_relative(&spouse, &facts)?;
         }
         self.set("marriage_date", link.since);
         Ok(())
@@ -416,7 +445,7 @@ impl Gatherer<'_> {
             .filter(|it| it.holds() && !it.from_forms)
         {
             self.spouse(link)?;
-        } else if let Some(end) = &self.reading.marriage_end {
+        } else if let Some(end) = self.marriage_end {
             self.set(
                 "marital_status",
                 match end.how {
@@ -431,7 +460,11 @@ impl Gatherer<'_> {
     }
 
     fn residence(&mut self) -> Result<(), Stop> {
-        let statement = Statement::of_reading(self.view, self.person, self.reading, self.issued)?;
+        let mut statement =
+            Statement::of_reading(self.view, self.person, self.reading, self.issued)?;
+        if let Some(statement) = statement.as_mut().filter(|_| self.stated.has_marks) {
+            statement.mark(self.view, self.reading, self.today)?;
+        }
         let Statement {
             content,
             persons,
@@ -445,14 +478,23 @@ impl Gatherer<'_> {
         {
             self.set("head_pin", pin_to_wire(head.pin.as_ref()));
         }
-        for (name, (born, pin)) in statement::members(&content).zip(members) {
-            let details = [("member_birth_date", born.to_string()), ("member_pin", pin)];
+        for (stated, member) in content.members.iter().zip(members) {
+            let mark = [UNDER_REVIEW, UNCONFIRMED]
+                .into_iter()
+                .find(|it| *it == stated.mark);
+            self.marks.extend(mark.map(|it| ("member", it)));
+            let details = [
+                ("member_birth_date", member.born.to_string()),
+                ("member_pin", member.pin),
+            ];
             let known = details.into_iter().filter(|it| !it.1.is_empty());
             let details = known.map(|(name, value)| DocumentFact {
                 name: name.into(),
                 value,
             });
-            self.stated.facts.extend([name].into_iter().chain(details));
+            self.stated
+                .facts
+                .extend(statement::member(stated).chain(details));
         }
         self.stated.named = persons;
         Ok(())

@@ -1,6 +1,8 @@
 //! Issues a document.
 
+use banyan_document::words::Mark;
 use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::values::Fault;
 use banyan_domain::{
@@ -26,8 +28,8 @@ use crate::{CallContext, Service};
 /// Younger persons are not offered a confirmation of their marital status.
 const MARITAL_STATUS_AGE: u16 = 16;
 
-/// Each kind that suits a person, and the reason if it cannot be issued now.
-type Offer = Vec<(&'static Kind, Option<ErrorDetail>)>;
+/// Each kind that suits a person, with the facts that it would mark or the reason for refusing it.
+type Offer = Vec<(&'static Kind, Result<Vec<Mark>, ErrorDetail>)>;
 
 pub(crate) async fn issue_document(
     service: &Service,
@@ -81,7 +83,7 @@ pub(crate) async fn issue_document(
         context,
         &reading,
         (kind, person),
-        stated.facts,
+        (stated.facts, stated.has_marks),
         now,
     )
     .await?;
@@ -103,7 +105,9 @@ fn gather_for(
     person: &PersonVersion,
     today: CalendarDate,
 ) -> Result<Option<Result<Stated, Refusal>>, ViewFault> {
-    let stated = gather(view, kind, person, today, today)?;
+    // A node of an earlier release would find a document with marks outdated.
+    let has_marks = Feature::DocumentMarks.is_on(view.features()?);
+    let stated = gather(view, kind, person, today, today, has_marks)?;
     if let Some(parent) = as_parent(view, actor, person, today)? {
         return Ok(Some(match withheld(view, kind, &parent, person, today)? {
             Some(refusal) if stated.is_ok() || refusal == Refusal::NOT_FOR_PARENTS => Err(refusal),
@@ -125,7 +129,7 @@ async fn sign(
     context: &CallContext,
     reading: &ReadSnapshot,
     (kind, person): (&Kind, &PersonVersion),
-    facts: Vec<v1::DocumentFact>,
+    (facts, has_marks): (Vec<v1::DocumentFact>, bool),
     now: Timestamp,
 ) -> Result<v1::IssueDocumentResponse, ErrorDetail> {
     let today = CalendarDate::in_viet_nam(now);
@@ -146,8 +150,15 @@ async fn sign(
         Some(signer) => signer,
         None => service.document_signer().await?,
     };
-    let (document, claims, code) =
-        seal(service, &signer, kind, person.whose().text(), document, now)?;
+    let (document, claims, code) = seal(
+        service,
+        &signer,
+        kind,
+        person.whose().text(),
+        document,
+        has_marks,
+        now,
+    )?;
     Ok(v1::IssueDocumentResponse {
         pdf: print::pdf(service, context, &document, Some(&claims), &code).await?,
         document: Some(document),
@@ -163,6 +174,7 @@ pub(super) fn seal(
     kind: &Kind,
     sub: String,
     head: v1::IssuedDocument,
+    has_marks: bool,
     now: Timestamp,
 ) -> Result<(v1::IssuedDocument, Claims, String), ErrorDetail> {
     let (settings, facts) = (&service.documents.settings, head.facts);
@@ -177,6 +189,7 @@ pub(super) fn seal(
         kind: kind.name.into(),
         office: head.office,
         officer: head.officer,
+        has_marks,
         facts: signed
             .map(|it| (it.name.clone(), it.value.clone()))
             .collect(),
@@ -220,16 +233,17 @@ impl Service {
                     continue;
                 };
                 is_allowed = true;
-                match stated.err() {
+                match stated {
                     _ if is_child && kind.subject == Subject::MaritalStatus => {}
-                    Some(Refusal::NO_MARRIAGE) if person.data.spouse.is_none() => {}
-                    Some(
+                    Err(Refusal::NO_MARRIAGE) if person.data.spouse.is_none() => {}
+                    Err(
                         Refusal::NOT_FOR_PARENTS
                         | Refusal::NOT_LIVING
                         | Refusal::NO_DEATH
                         | Refusal::NO_APPLICATION,
                     ) => {}
-                    refusal => offer.push((kind, refusal.map(Refusal::detail))),
+                    Err(refusal) => offer.push((kind, Err(refusal.detail()))),
+                    Ok(stated) => offer.push((kind, Ok(Mark::all(&stated.facts)))),
                 }
             }
             Ok(is_allowed.then(|| (person.whose(), offer)))

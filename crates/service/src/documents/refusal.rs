@@ -18,6 +18,8 @@ impl Refusal {
     pub(super) const NO_MARRIAGE: Self = Self("no_marriage", "no marriage is registered; one that only a form states has no extract");
     pub(super) const STATUS_UNKNOWN: Self = Self("status_unknown", "the marital status is not recorded");
     pub(super) const STATUS_DISPUTED: Self = Self("status_disputed", "another record contradicts the marital status");
+    pub(super) const STATUS_INFERRED: Self = Self("status_inferred", "no source states the marital status; register the marriage, or confirm or correct the status");
+    pub(super) const REVERT_REQUESTED: Self = Self("revert_requested", "a request to take back the event or correct its date is open; decide or withdraw it first");
     pub(super) const NO_RESIDENCE: Self = Self("no_residence", "the person has no registered residence");
     pub(super) const OTHER_HOUSEHOLD: Self = Self("other_household", "the document would show a parent the address of another household");
     pub(super) const NOT_FOR_PARENTS: Self = Self("not_for_parents", "a parent cannot request this kind of document");

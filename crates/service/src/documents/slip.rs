@@ -52,8 +52,15 @@ pub(crate) fn slip(
         })
     })?;
     let now = Timestamp(service.clock.now_ms());
-    let (document, claims, code) =
-        issue::seal(service, signer, SLIP, item.tracking.clone(), head, now)?;
+    let (document, claims, code) = issue::seal(
+        service,
+        signer,
+        SLIP,
+        item.tracking.clone(),
+        head,
+        false,
+        now,
+    )?;
     let pdf = print::draw(
         &print::sheet(&document, Some(&claims), &code),
         document.specimen,

@@ -213,7 +213,7 @@ pub(crate) fn assess(
     let mut stated = None;
     if let Some(person) = person.as_ref().filter(|_| !claims.is_expired(now)) {
         stated = reading.read(|view| {
-            let Ok(mut now) = gather(view, kind, person, issued, today)? else {
+            let Ok(mut now) = gather(view, kind, person, issued, today, claims.has_marks)? else {
                 return Ok(None);
             };
             let places = Places::of(view, view.units()?.on(issued), person);

@@ -64,6 +64,7 @@ fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purp
         known_at_ms: 0,
         true_on: None,
         place_dates: false,
+        inferred: false,
         consistency,
         purpose,
     } = request

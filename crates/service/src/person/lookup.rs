@@ -19,7 +19,7 @@ use banyan_wire::v1::{
     self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
 };
 
-use super::reading::{for_citizen, for_office};
+use super::reading::{for_citizen, for_office, inferred_fields};
 use crate::mistakes::amendments::{Amendments, is_amendable};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::long_work::Size;
@@ -107,6 +107,12 @@ pub(crate) async fn get_person(
         }
         _ => Vec::new(),
     };
+    let inferred = match &shown {
+        Some((person, Fields::All)) if request.inferred => {
+            reading.read(|view| inferred_fields(view, person))?
+        }
+        _ => Vec::new(),
+    };
     let redacted = shown.iter().filter(|it| it.1 != Fields::All);
     let mut access =
         Access::new("GetPerson", purpose, persons).identity_of(redacted.map(|it| it.0.person));
@@ -126,7 +132,11 @@ pub(crate) async fn get_person(
     let shown = shown.transpose()?;
     let response = |as_of| GetPersonResponse {
         replaced: replaced && shown.is_some(),
-        person: shown.map(|it| v1::PersonVersion { place_dates, ..it }),
+        person: shown.map(|it| v1::PersonVersion {
+            place_dates,
+            inferred,
+            ..it
+        }),
         as_of,
     };
     service.disclose(context, reading, access, response).await

@@ -1,7 +1,7 @@
 //! Records as offices and citizens are shown them. Histories show what is stored instead.
 
 use banyan_domain::law::policy::Fields;
-use banyan_domain::person::{read, read_for_office};
+use banyan_domain::person::{inferred, read, read_for_office};
 use banyan_domain::{CalendarDate, LinkEnd, PersonVersion, Timestamp, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::person::with_fields;
@@ -39,6 +39,15 @@ pub(crate) fn for_citizen(
 ) -> Result<v1::PersonVersion, ViewFault> {
     let facts = read(view, stored, day)?.with_later_stay();
     Ok(to_wire(&facts.record, facts.marriage_end))
+}
+
+/// The names of the fields whose values no source has stated.
+pub(super) fn inferred_fields(
+    view: &ReadView,
+    stored: &PersonVersion,
+) -> Result<Vec<String>, ViewFault> {
+    let fields = inferred(view, stored)?.into_iter();
+    Ok(fields.map(|(field, _)| field.info().name.into()).collect())
 }
 
 fn to_wire(record: &PersonVersion, marriage_end: Option<LinkEnd>) -> v1::PersonVersion {

@@ -164,6 +164,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         since: version.since.map(date_to_wire),
         officer: officer_to_wire(version),
         place_dates: Vec::new(),
+        inferred: Vec::new(),
     }
 }
 

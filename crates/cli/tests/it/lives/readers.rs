@@ -289,12 +289,17 @@ impl Readers {
         for person in town.open() {
             let Some(pin) = &person.pin else { continue };
             let record = self
-                .post(&self.centre, "persons/get", json!({"pin": pin.as_str()}))
+                .post(
+                    &self.centre,
+                    "persons/get",
+                    json!({"pin": pin.as_str(), "inferred": true}),
+                )
                 .unwrap();
             self.compare("record", town, person, &of_json(&record["person"]["data"]));
             if person.death.is_none() {
-                self.check_counter(town, person, pin.as_str());
-                self.check_integrators(town, person, pin.as_str());
+                let inferred = Vec::from_iter(items(&record["person"]["inferred"]).map(text));
+                self.check_counter(town, person, pin.as_str(), &inferred);
+                self.check_integrators(town, person, pin.as_str(), &inferred);
                 self.check_portal(town, person);
             }
         }
@@ -327,7 +332,13 @@ impl Readers {
         assert!(self.faults.is_empty(), "{:#?}", self.faults);
     }
 
-    fn check_counter(&mut self, town: &Town, person: &PersonVersion, pin: &str) {
+    fn check_counter(
+        &mut self,
+        town: &Town,
+        person: &PersonVersion,
+        pin: &str,
+        inferred: &[String],
+    ) {
         let home = self
             .post(&self.centre, "residence/get", json!({"pin": pin}))
             .unwrap();
@@ -357,6 +368,21 @@ impl Readers {
                 continue;
             };
             let mut facts = of_document(&issued["document"]);
+            let marks = items(&issued["document"]["facts"]).find(|it| it["name"] == "unconfirmed");
+            let marks = marks.map(|it| text(&it["value"])).unwrap_or_default();
+            for field in inferred.iter().map(String::as_str) {
+                let is_marked = marks.split(' ').any(|it| it == field);
+                let is_blank = facts.get(field).is_none_or(String::is_empty);
+                self.require(
+                    is_blank || is_marked && !RELATIVES.contains(&field),
+                    kind,
+                    person.person,
+                    &format!("states the inferred {field}"),
+                );
+                if is_blank {
+                    facts.remove(field);
+                }
+            }
             self.compare(kind, town, person, &facts);
             let is_widowed = items(&issued["document"]["facts"]).any(|it| it["value"] == "widowed");
             let has_lost =
@@ -379,7 +405,13 @@ impl Readers {
         }
     }
 
-    fn check_integrators(&mut self, town: &Town, person: &PersonVersion, pin: &str) {
+    fn check_integrators(
+        &mut self,
+        town: &Town,
+        person: &PersonVersion,
+        pin: &str,
+        inferred: &[String],
+    ) {
         let (name, born) = (person.data.name.full(), person.data.birth_date.to_string());
         let parts = Vec::from_iter(name.split(' '));
         let query = json!({"purpose": "all", "pin": pin, "birth_date": born,
@@ -389,8 +421,10 @@ impl Readers {
         let doubts = |field: &str| items(&answer["under_review"]).any(|it| it == field);
         let request = json!({"kind": "marital-status", "pin": pin});
         let is_certified = self.post(&self.centre, "documents/issue", request).is_ok();
-        let is_sound =
-            person.data.marital_status.is_some() && !doubts("marital_status") && !doubts("pin");
+        let is_sound = person.data.marital_status.is_some()
+            && !doubts("marital_status")
+            && !doubts("pin")
+            && inferred.iter().all(|it| it != "marital_status");
         self.require(
             is_certified == is_sound,
             "agency",

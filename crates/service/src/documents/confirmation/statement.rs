@@ -1,5 +1,7 @@
 //! Builds what a confirmation states from the registry.
 
+use banyan_document::words::{UNCONFIRMED, UNDER_REVIEW};
+use banyan_domain::engine::Feature;
 use banyan_domain::person::{Reading, read};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
@@ -15,6 +17,19 @@ use crate::units::places::Places;
 
 pub(crate) const KIND: &str = "residence";
 const VALID_DAYS: u16 = 30;
+/// The fields of the person's record that a statement gives.
+const OWN_FIELDS: [PersonField; 4] = [
+    PersonField::Name,
+    PersonField::BirthDate,
+    PersonField::PermanentResidence,
+    PersonField::TemporaryResidence,
+];
+/// The fields of a member's record on which their line rests.
+const MEMBER_FIELDS: [PersonField; 3] = [
+    PersonField::Name,
+    PersonField::BirthDate,
+    PersonField::Household,
+];
 
 /// The last day on which a confirmation is valid.
 pub(super) fn expiry(issued: CalendarDate) -> CalendarDate {
@@ -31,19 +46,34 @@ pub(crate) fn dated(document: IssuedDocument, issued: CalendarDate) -> IssuedDoc
     }
 }
 
-pub(crate) fn members(content: &ResidenceStatement) -> impl Iterator<Item = DocumentFact> {
-    content.members.iter().map(|it| DocumentFact {
-        name: format!("member.{}", word(it.relation().as_str_name(), "RELATION_")),
-        value: it.name.clone(),
-    })
+/// The facts that print one member.
+pub(crate) fn member(member: &StatedMember) -> impl Iterator<Item = DocumentFact> {
+    let relation = word(member.relation().as_str_name(), "RELATION_");
+    let facts = [
+        (format!("member.{relation}"), member.name.clone()),
+        ("member_relation".into(), member.relation_text.clone()),
+        ("member_mark".into(), member.mark.clone()),
+    ];
+    let facts = facts.into_iter().filter(|(_, value)| !value.is_empty());
+    facts.map(|(name, value)| DocumentFact { name, value })
 }
 
+/// What a statement knows of a member beyond its content.
+#[derive(Clone)]
+pub(crate) struct Member {
+    person: PersonId,
+    relation_text: String,
+    pub(crate) born: BirthDate,
+    pub(crate) pin: String,
+}
+
+#[derive(Clone)]
 pub(crate) struct Statement {
     pub(crate) content: ResidenceStatement,
     /// The persons it names, for the access record.
     pub(crate) persons: Vec<PersonId>,
-    /// The date of birth and PIN of each of the content's members.
-    pub(crate) members: Vec<(BirthDate, String)>,
+    /// In the order of the content's members.
+    pub(crate) members: Vec<Member>,
     /// Only forms say that the person belongs to the household.
     is_household_stated: bool,
 }
@@ -56,10 +86,17 @@ impl Statement {
         issued: CalendarDate,
         today: CalendarDate,
     ) -> Result<Option<Self>, ViewFault> {
-        Self::of_reading(view, person, &read(view, person, today)?, issued)
+        let reading = read(view, person, today)?;
+        let mut statement = Self::of_reading(view, person, &reading, issued)?;
+        if let Some(statement) = &mut statement
+            && Feature::DocumentMarks.is_on(view.features()?)
+        {
+            statement.mark(view, &reading, today)?;
+        }
+        Ok(statement)
     }
 
-    /// As [`Self::of`], with today's reading of the record.
+    /// As [`Self::of`], with today's reading of the record, and without [marks](Self::mark).
     pub(crate) fn of_reading(
         view: &ReadView,
         person: &PersonVersion,
@@ -85,8 +122,15 @@ impl Statement {
                 members.push(StatedMember {
                     name: record.data.name.full(),
                     relation: member.to_head.relation().code(),
+                    ..Default::default()
                 });
-                details.push((record.data.birth_date, pin_to_wire(record.pin.as_ref())));
+                let words = member.to_head.words();
+                details.push(Member {
+                    person: member.person,
+                    relation_text: words.map_or("", |it| it.as_str()).into(),
+                    born: record.data.birth_date,
+                    pin: pin_to_wire(record.pin.as_ref()),
+                });
             }
             if member.person != person.person {
                 persons.push(member.person);
@@ -108,6 +152,7 @@ impl Statement {
             members,
             issued: Some(date_to_wire(issued)),
             expires: Some(date_to_wire(expiry(issued))),
+            ..Default::default()
         };
         Ok(Some(Self {
             content,
@@ -115,6 +160,49 @@ impl Statement {
             members: details,
             is_household_stated: person.has_residence_from_form(),
         }))
+    }
+
+    /// Adds the relations as they were entered, and marks what the registry does not vouch for.
+    pub(crate) fn mark(
+        &mut self,
+        view: &ReadView,
+        reading: &Reading,
+        today: CalendarDate,
+    ) -> Result<(), ViewFault> {
+        let content = &mut self.content;
+        for field in OWN_FIELDS {
+            let name = field.info().name;
+            content
+                .under_review
+                .extend(reading.doubts(name).then(|| name.to_owned()));
+            content
+                .unconfirmed
+                .extend(reading.is_inferred(field).then(|| name.to_owned()));
+        }
+        for (stated, member) in content.members.iter_mut().zip(&self.members) {
+            stated.relation_text.clone_from(&member.relation_text);
+            let Some(record) = view.version(member.person)? else {
+                continue;
+            };
+            let theirs = read(view, &record, today)?;
+            if MEMBER_FIELDS.iter().any(|it| theirs.doubts(it.info().name)) {
+                stated.mark = UNDER_REVIEW.into();
+            } else if MEMBER_FIELDS.iter().any(|it| theirs.is_inferred(*it)) {
+                stated.mark = UNCONFIRMED.into();
+            }
+        }
+        Ok(())
+    }
+
+    /// The statement as it was issued below feature level 5.
+    pub(super) fn unmarked(mut self) -> Self {
+        self.content.under_review.clear();
+        self.content.unconfirmed.clear();
+        for member in &mut self.content.members {
+            member.relation_text.clear();
+            member.mark.clear();
+        }
+        self
     }
 
     /// The statement as it read before forms put the person into a household, if they did.
@@ -133,6 +221,8 @@ impl Statement {
             ("birth_date", date(&it.birth_date.unwrap_or_default())),
             ("permanent_residence", it.permanent_residence.clone()),
             ("temporary_residence", it.temporary_residence.clone()),
+            (UNDER_REVIEW, it.under_review.join(" ")),
+            (UNCONFIRMED, it.unconfirmed.join(" ")),
         ];
         let facts = facts.map(|(name, value)| DocumentFact {
             name: name.into(),
@@ -141,7 +231,7 @@ impl Statement {
         facts
             .into_iter()
             .filter(|it| !it.value.is_empty())
-            .chain(members(it))
+            .chain(it.members.iter().flat_map(member))
             .collect()
     }
 

@@ -116,13 +116,13 @@ pub(crate) fn assess(
         return Ok((Validity::Expired, None));
     }
     let statement = current(service, reading, claim.person, claim.issued)?;
-    let is_claimed = |it: &Statement| it.hash() == claim.statement_hash;
-    let statement = match statement {
-        Some(statement) if !is_claimed(&statement) => {
-            statement.without_household().filter(is_claimed)
-        }
-        statement => statement,
-    };
+    // This code does not say whether its statement had marks.
+    let statement = statement
+        .into_iter()
+        .flat_map(|it| [it.clone(), it.unmarked()])
+        .flat_map(|it| [Some(it.clone()), it.without_household()])
+        .flatten()
+        .find(|it| it.hash() == claim.statement_hash);
     if statement.is_some() {
         return Ok((Validity::Valid, statement));
     }
