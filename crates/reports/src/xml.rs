@@ -23,11 +23,11 @@ impl<W: Target> Xml<W> {
         data: &v1::PersonData,
     ) -> io::Result<()> {
         // The regulation has no element for this, and other readers ignore a comment.
-        if !person.unstated.is_empty() {
+        if !person.inferred.is_empty() {
             write!(
                 self.0,
                 "<!--{INFERRED_MARK} {}-->",
-                person.unstated.join(" ")
+                person.inferred.join(" ")
             )?;
         }
         writeln!(self.0, "{}", Layout::Annex.citizen(&person.pin, data))

@@ -188,6 +188,10 @@ features! {
     CheckedReversals: RELEASE_0_5, Enabled;
     /// A record keeps which values were only assumed, and a correction can confirm them.
     ValueOrigins: RELEASE_0_5, Enabled;
+    /// Documents omit or mark what is only inferred, and what an open request may take back.
+    DocumentMarks: RELEASE_0_5, Enabled;
+    /// A correction may leave out a representative whose authority a death or an adoption ended.
+    EndedAuthority: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -31,19 +31,6 @@ pub(crate) fn for_office(
     Ok(to_wire(&record, end))
 }
 
-/// The names of the fields whose values no source has stated, if they are wanted.
-pub(crate) fn unstated(
-    view: &ReadView,
-    stored: &PersonVersion,
-    is_wanted: bool,
-) -> Result<Vec<String>, ViewFault> {
-    if !is_wanted {
-        return Ok(Vec::new());
-    }
-    let fields = inferred(view, stored)?.into_iter();
-    Ok(fields.map(|(it, _)| it.info().name.to_owned()).collect())
-}
-
 /// A citizen's own record.
 pub(crate) fn for_citizen(
     view: &ReadView,
@@ -52,6 +39,15 @@ pub(crate) fn for_citizen(
 ) -> Result<v1::PersonVersion, ViewFault> {
     let facts = read(view, stored, day)?.with_later_stay();
     Ok(to_wire(&facts.record, facts.marriage_end))
+}
+
+/// The names of the fields whose values no source has stated.
+pub(super) fn inferred_fields(
+    view: &ReadView,
+    stored: &PersonVersion,
+) -> Result<Vec<String>, ViewFault> {
+    let fields = inferred(view, stored)?.into_iter();
+    Ok(fields.map(|(field, _)| field.info().name.into()).collect())
 }
 
 fn to_wire(record: &PersonVersion, marriage_end: Option<LinkEnd>) -> v1::PersonVersion {

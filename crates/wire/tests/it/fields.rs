@@ -41,7 +41,7 @@ fn the_table_lists_the_members_of_the_messages() {
         shown.join(" "),
         // The six after `withheld` come only with a whole record. The released list omits them.
         "person_id version pin data life_status withheld place_dates marriage_ended entered \
-         revision amended unstated name birth_date sex nationalities"
+         revision amended inferred name birth_date sex nationalities"
     );
 }
 
