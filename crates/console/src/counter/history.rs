@@ -96,9 +96,10 @@ fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
     match Repair::decode(&source.principal, document, &source.reason)? {
         Repair::WardQualified => Some("counter.upgrade_places"),
         Repair::MergeCompleted => Some("counter.upgrade_merge"),
-        Repair::FamilyLinked | Repair::FamilyDerived | Repair::LimitLifted => {
-            Some("counter.upgrade_family")
-        }
+        Repair::FamilyLinked
+        | Repair::FamilyDerived
+        | Repair::LimitLifted
+        | Repair::FamilyRechecked => Some("counter.upgrade_family"),
         Repair::ChangeRestored => Some("counter.upgrade_change"),
         Repair::NationalityRestored => Some("counter.upgrade_nationality"),
         Repair::HouseholdNumberRestored => Some("counter.upgrade_household_number"),

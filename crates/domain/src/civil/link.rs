@@ -84,6 +84,8 @@ coded! {
         /// One spouse married again while the other was wrongly recorded as dead. The later marriage
         /// stands (Law 52/2014/QH13 Art. 67). No office can enter this ending.
         Remarriage = 7 "REMARRIAGE",
+        /// The ward was adopted (Civil Code 2015 Art. 62). No office can enter this ending.
+        Adoption = 8 "ADOPTION",
     }
 }
 

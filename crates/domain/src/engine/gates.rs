@@ -184,6 +184,14 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// A relation to the head is checked against the status, sex, age and relatives of the two.
+    CheckedRelations: RELEASE_0_5, Migration;
+    /// The death of a partner whom only a household implies puts the marital status in doubt.
+    ImpliedCouples: RELEASE_0_5, Migration;
+    /// An adoption ends the child's guardianship.
+    AdoptionEndsCare: RELEASE_0_5, Migration;
+    /// The links that a birth made follow a corrected date of birth.
+    BirthDatesLinks: RELEASE_0_5, Migration;
 }
 
 impl Feature {

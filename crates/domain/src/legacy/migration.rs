@@ -80,6 +80,7 @@ pub fn migrate_to(
                 Repair::NationalityRestored,
                 Repair::HouseholdNumberRestored,
                 Repair::LimitLifted,
+                Repair::FamilyRechecked,
             ];
             repairs.into_iter().try_fold(indexed, |earlier, repair| {
                 repair_families(view, position, persons.clone(), earlier, repair)
@@ -221,6 +222,7 @@ fn repair_families(
         Repair::NationalityRestored => families::lacks_nationality,
         Repair::HouseholdNumberRestored => families::lacks_number,
         Repair::LimitLifted => families::may_have_met_limit,
+        Repair::FamilyRechecked => families::may_rest_on_assumption,
         _ => has_family,
     };
     let features = migrated(view, repair.level(), &persons)?;

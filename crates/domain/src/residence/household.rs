@@ -195,6 +195,13 @@ impl Member {
     pub(crate) fn entered(&self) -> &RelationToHead {
         self.entered.as_ref().unwrap_or(&self.to_head)
     }
+
+    /// The entered relation, if it has ended or is contradicted, so that "member" is shown instead.
+    #[must_use]
+    pub fn overruled(&self) -> Option<&RelationToHead> {
+        let entered = self.entered.as_ref();
+        entered.filter(|_| self.to_head == RelationToHead::member())
+    }
 }
 
 /// One version of a household's record. Versions are added and never changed.

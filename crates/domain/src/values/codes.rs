@@ -215,6 +215,8 @@ coded! {
         HouseholdFull = 38 "HOUSEHOLD_FULL",
         /// More records matched than one command compares. The field says what was searched for.
         TooManyCandidates = 39 "TOO_MANY_CANDIDATES",
+        /// A member of the household who was probably the person's spouse has died.
+        SpouseMayBeDead = 40 "SPOUSE_MAY_BE_DEAD",
         /// Entries that were made while two records were merged may belong to the other person.
         EventsToAssign = 50 "EVENTS_TO_ASSIGN",
     }
@@ -228,6 +230,7 @@ impl FindingCode {
             self,
             Self::RelativeContradicted
                 | Self::SpouseOneSided
+                | Self::SpouseMayBeDead
                 | Self::TwoHeads
                 | Self::HouseholdFull
                 | Self::HouseholdAddressDiffers

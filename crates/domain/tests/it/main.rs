@@ -12,6 +12,7 @@ mod cards;
 mod concerned;
 mod deletions;
 mod drafts;
+mod family_facts;
 mod fixtures;
 mod grouping;
 mod growth;

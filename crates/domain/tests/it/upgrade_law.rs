@@ -84,7 +84,10 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
         || match repair {
             Repair::WardQualified => matches!(old, FieldValue::Place(_) | FieldValue::Stay(_)),
             Repair::MergeCompleted | Repair::ChangeRestored => true,
-            Repair::FamilyLinked | Repair::FamilyDerived | Repair::LimitLifted => is_family,
+            Repair::FamilyLinked
+            | Repair::FamilyDerived
+            | Repair::LimitLifted
+            | Repair::FamilyRechecked => is_family,
             Repair::VoidRequested | Repair::HouseholdNumberRestored => false,
             Repair::NationalityRestored => match (old, new) {
                 (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {

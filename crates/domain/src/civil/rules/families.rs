@@ -4,7 +4,9 @@
 //! derives the links, marital status, relatives and household of everybody affected. A court comes
 //! before an office, and an office before a form. Forms that disagree give a finding.
 
+mod assumed;
 mod close_marriages;
+mod couples;
 pub(crate) mod dates;
 mod derive;
 mod entry;
@@ -14,7 +16,9 @@ mod marriages;
 mod members;
 mod nationality;
 mod parents;
+mod relations;
 
+pub(crate) use assumed::may_rest_on_assumption;
 pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
 pub(crate) use nationality::lacks_nationality;
@@ -56,6 +60,8 @@ pub(crate) struct Family<'a> {
     queue: VecDeque<At>,
     /// Records that need a version even if their derived values stay.
     restated: Vec<At>,
+    /// Records whose implied partner is looked for in earlier households too.
+    survivors: Vec<At>,
 }
 
 /// Adds the effects of a command on families, or refuses a value that the derivation overrules.
@@ -89,6 +95,7 @@ pub(crate) fn restore(
     let family = Family::new(work, &mut change);
     match repair {
         Repair::LimitLifted => family.follow_lifted_limits(person)?,
+        Repair::FamilyRechecked => family.follow_assumptions(person)?,
         _ => family.follow_repair(person, repair)?,
     }
     Ok(change)
@@ -142,6 +149,7 @@ impl<'a> Family<'a> {
             open: Vec::new(),
             queue: VecDeque::new(),
             restated: Vec::new(),
+            survivors: Vec::new(),
         }
     }
 

@@ -30,6 +30,8 @@ coded! {
         HouseholdNumberRestored = 8 "household_number_restored",
         /// A record gains the household, links or finding that an earlier limit kept from it.
         LimitLifted = 9 "limit_lifted",
+        /// A relation to the head, a marital status or a link follows what the records rule out.
+        FamilyRechecked = 10 "family_rechecked",
     }
 }
 
@@ -50,6 +52,7 @@ impl Repair {
             Self::NationalityRestored => Feature::RelativeNationality,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
             Self::LimitLifted => Feature::CandidateLimits,
+            Self::FamilyRechecked => Feature::CheckedRelations,
         };
         feature.level()
     }
@@ -66,6 +69,7 @@ impl Repair {
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
             Self::LimitLifted => "derived the family again after a limit was lifted",
+            Self::FamilyRechecked => "checked the family against the records of its members",
         }
     }
 

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// The smallest plausible difference between the birth years of a parent and a child.
-const PARENT_YEARS_MIN: u16 = 13;
+pub(crate) const PARENT_YEARS_MIN: u16 = 13;
 const MOTHER_YEARS_MAX: u16 = 60;
 const FATHER_YEARS_MAX: u16 = 90;
 /// Births at most this far apart are one multiple birth.

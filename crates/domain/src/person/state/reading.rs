@@ -226,6 +226,7 @@ pub(crate) fn recorded_doubts(record: &PersonVersion) -> Vec<Doubt> {
             FindingCode::PinReestablishmentDue => (DoubtCause::PinDue, Some("pin")),
             FindingCode::MergeConflict
             | FindingCode::RelativeContradicted
+            | FindingCode::SpouseMayBeDead
             | FindingCode::SpouseOneSided => {
                 (DoubtCause::Contradicted, finding.field.split('.').next())
             }

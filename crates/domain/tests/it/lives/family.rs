@@ -13,6 +13,7 @@ pub(super) fn check(town: &Town, verdict: &mut Verdict) {
     for person in town.open() {
         verdict.about(person.person);
         check_links(town, person, verdict);
+        check_dates(person, verdict);
         if !is_dead(person) {
             check_marriage(town, person, verdict);
             check_relatives(town, person, verdict);
@@ -72,6 +73,26 @@ fn check_links(town: &Town, person: &PersonVersion, verdict: &mut Verdict) {
             );
         }
     }
+}
+
+fn check_dates(person: &PersonVersion, verdict: &mut Verdict) {
+    for guardianship in links(person, Guardian).filter(|it| !it.is_void()) {
+        let is_adopted = links(person, AdoptiveParent)
+            .any(|adoption| !adoption.is_void() && adoption.since >= guardianship.since);
+        verdict.law(
+            "an adoption ends a guardianship",
+            !is_adopted || !guardianship.holds(),
+        );
+        verdict.law(
+            "only an adoption that counts ends a guardianship",
+            is_adopted || !ended_by(guardianship, LinkEnding::Adoption),
+        );
+    }
+    let mut of_birth = links(person, Parent).filter(|it| it.holds() && it.recorded.get() == 1);
+    verdict.law(
+        "a birth's links start on the date of birth",
+        of_birth.all(|it| it.since == person.data.birth_date.latest()),
+    );
 }
 
 fn check_marriage(town: &Town, person: &PersonVersion, verdict: &mut Verdict) {
@@ -236,6 +257,19 @@ fn check_member(town: &Town, household: &HouseholdVersion, member: &Member, verd
     verdict.law(
         "a household has one head",
         relation != Relation::Head || head.person == person.person,
+    );
+    if relation == Relation::Child && links(person, AdoptiveParent).count() == 0 {
+        let parents = || kin(person, Parent).map(|it| town.record(it));
+        verdict.law(
+            "the head's child has no other parent in the head's place",
+            parents().any(|it| it.person == head.person)
+                || parents().all(|it| it.data.sex != head.data.sex),
+        );
+    }
+    verdict.law(
+        "a person who has never married is not the head's spouse",
+        relation != Relation::Spouse
+            || person.data.marital_status != Some(MaritalStatus::NeverMarried),
     );
     let marriages = || links(person, Spouse).filter(|it| it.person == head.person);
     if marriages().any(Link::holds) {

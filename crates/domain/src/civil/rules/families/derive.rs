@@ -168,6 +168,13 @@ impl Family<'_> {
         }
     }
 
+    /// Queues a record, unless it has been derived already.
+    pub(super) fn queue_underived(&mut self, at: At) {
+        if self.open[at].visits == 0 {
+            self.queue(at);
+        }
+    }
+
     pub(crate) fn is_first_visit(&self, at: At) -> bool {
         self.open[at].visits == 1
     }
@@ -231,9 +238,8 @@ impl Family<'_> {
         persons.into_iter().try_for_each(|it| self.queue_person(it))
     }
 
-    /// Derives households, then links, then fields. Closes all records, and returns the derived ones.
-    pub(super) fn derive(&mut self) -> Result<Vec<At>, ViewFault> {
-        self.seat_pending()?;
+    /// Derives the seats and links of the queued records.
+    fn derive_queued(&mut self) -> Result<(), ViewFault> {
         while let Some(at) = self.queue.pop_front() {
             if self.after(at).is_closed() {
                 continue;
@@ -245,14 +251,25 @@ impl Family<'_> {
             self.open[at].visits += 1;
             self.clear_flags(at, &["father", "mother", "spouse", RELATION, NUMBER]);
             self.read_household(at)?;
+            self.date_birth_links(at)?;
             self.derive_parents(at)?;
             self.derive_guardians(at)?;
             self.derive_marriages(at)?;
         }
+        Ok(())
+    }
+
+    /// Derives households, then links, then fields. Closes all records, and returns the derived ones.
+    pub(super) fn derive(&mut self) -> Result<Vec<At>, ViewFault> {
+        self.seat_pending()?;
+        self.derive_queued()?;
+        self.queue_partners()?;
+        self.derive_queued()?;
         let derived = Vec::from_iter((0..self.open.len()).filter(|at| self.open[*at].visits > 0));
         let mut shown = Vec::with_capacity(derived.len());
         for &at in &derived {
             let mut data = Arc::clone(&self.after(at).data);
+            self.doubt_marriage(at)?;
             self.show_parents(at, &mut data)?;
             self.show_guardian(at, &mut data)?;
             self.show_marriage(at, &mut data)?;

@@ -71,6 +71,12 @@ impl Family<'_> {
         persons.into_iter().map(|it| self.stage(it)).collect()
     }
 
+    /// Whether a person is listed as the head of their household, living or dead.
+    pub(super) fn has_seat_of_head(&mut self, at: At) -> Result<bool, ViewFault> {
+        let seat = self.member(at)?;
+        Ok(seat.is_some_and(|(_, seat)| seat.to_head == RelationToHead::HEAD))
+    }
+
     /// Returns the first head of a household.
     pub(crate) fn founder(&mut self, id: HouseholdId) -> Result<Option<At>, ViewFault> {
         let founder = match self.work.view.first_household(id)? {
@@ -425,6 +431,14 @@ impl Family<'_> {
         if writes && self.head_of(at)? == Some(self.after(at).person) && self.is_first_visit(at) {
             self.queue_members(id, |it| it.entered().relation() == Relation::Spouse)?;
         }
+        if writes
+            && self.work.has(Feature::CheckedRelations)
+            && self.is_first_visit(at)
+            && self.has_seat_of_head(at)?
+        {
+            // The head's links can contradict a parent.
+            self.queue_members(id, |it| it.entered().relation() == Relation::Parent)?;
+        }
         let place = self.household(id)?.place.clone();
         if !from_form {
             self.set_address(at, place);
@@ -583,6 +597,9 @@ impl Family<'_> {
             entered
         };
         if let Some(relation) = entered.by_links(&self.after(at).links, self.after(head).person) {
+            if relation.relation() == Relation::Child && self.is_listed_in_law(at, head)? {
+                return Ok(RelationToHead::member());
+            }
             return Ok(relation);
         }
         let kind = entered.relation();
@@ -603,7 +620,7 @@ impl Family<'_> {
                     || self.after(at).data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
             }
         }
-        Ok(if is_over {
+        Ok(if is_over || self.is_contradicted(at, head, kind)? {
             RelationToHead::member()
         } else {
             entered

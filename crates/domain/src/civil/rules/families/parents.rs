@@ -6,10 +6,11 @@ use super::derive::show;
 use super::members::RELATION;
 use super::{At, Family};
 use crate::civil::rules::death_links::{died, is_taken_by, lasts};
+use crate::engine::gates::Feature;
 use crate::person::rules::plausibility::is_parent_age;
 use crate::{
-    FindingCode, Link, LinkEnding, PersonData, RelatedPerson, RelationshipRole as Role, Sex,
-    ViewFault,
+    CalendarDate, DeathDate, FindingCode, Link, LinkEnding, PersonData, PersonVersion,
+    RelatedPerson, RelationshipRole as Role, Sex, ViewFault,
 };
 
 const SIDES: [(&str, Sex); 2] = [("father", Sex::Male), ("mother", Sex::Female)];
@@ -18,7 +19,37 @@ fn parents(data: &PersonData) -> [Option<&RelatedPerson>; 2] {
     [data.father.as_ref(), data.mother.as_ref()]
 }
 
+/// Whether a link that the birth made starts on another day than the child's date of birth.
+pub(super) fn is_misdated(child: &PersonVersion, link: &Link) -> bool {
+    let is_of_birth = link.tie == Role::Parent && !link.from_forms && link.recorded.get() == 1;
+    is_of_birth && link.holds() && link.since != child.data.birth_date.earliest()
+}
+
+/// The day of a ward's first adoption since a guardianship began.
+pub(super) fn adopted_on(ward: &PersonVersion, guardianship: &Link) -> Option<CalendarDate> {
+    let links = ward.links.iter();
+    let adoptions = links.filter(|link| link.tie == Role::AdoptiveParent && !link.is_void());
+    let days = adoptions.map(|link| link.since);
+    days.filter(|day| *day >= guardianship.since).min()
+}
+
 impl Family<'_> {
+    /// Starts the links that a birth made on the child's date of birth, which may be corrected.
+    pub(super) fn date_birth_links(&mut self, at: At) -> Result<(), ViewFault> {
+        if !Feature::BirthDatesLinks.indexes(self.work.features, self.after(at).person) {
+            return Ok(());
+        }
+        let since = self.after(at).data.birth_date.earliest();
+        for place in 0..self.after(at).links.len() {
+            let link = &self.after(at).links[place];
+            if is_misdated(self.after(at), link) {
+                let parent = self.stage(link.person)?;
+                self.edit_link(at, (place, parent), |link, _| link.since = since);
+            }
+        }
+        Ok(())
+    }
+
     /// Makes the links from forms agree with the form and the lists, where no office has decided.
     pub(crate) fn derive_parents(&mut self, at: At) -> Result<(), ViewFault> {
         if self.after(at).is_test() {
@@ -79,10 +110,12 @@ impl Family<'_> {
                 self.set_end(at, link, Some(self.unsupported()));
                 // The link may have been all that ruled out another one between the two.
                 self.queue(at);
+                self.queue_spouses(at)?;
             }
         }
         for (parent, field) in wanted {
             self.add_link(at, parent, self.half(at, Role::Parent, parent, since));
+            self.queue_spouses(at)?;
             let findings = &mut self.after_mut(at).findings;
             findings.retain(|it| it.code != FindingCode::ParentNotLinked || it.field != field);
             if self
@@ -183,18 +216,28 @@ impl Family<'_> {
         Ok(())
     }
 
-    /// A guardianship ends with a death. If that is annulled, it holds again unless another
-    /// guardian has taken over.
+    /// A guardianship ends with a death or the ward's adoption (Civil Code 2015 Art. 62). If that
+    /// is annulled, it holds again unless another guardian has taken over.
     pub(crate) fn derive_guardians(&mut self, at: At) -> Result<(), ViewFault> {
         for (place, other) in self.links(at, |it| it.tie == Role::Guardian && it.is_standing())? {
             let ward = self.after(at);
             let link = &ward.links[place];
-            // The ward's own death does not undo the takeover.
-            let is_taken = !lasts(ward, link) && is_taken_by(ward, link, |it| lasts(ward, it));
+            let death = self.end_by_death(at, (place, other));
+            let adopted = adopted_on(ward, link)
+                .map(DeathDate::from)
+                .filter(|_| Feature::AdoptionEndsCare.indexes(self.work.features, ward.person))
+                .filter(|day| death.is_none_or(|(_, date)| !date.certainly_before(*day)));
+            let is_by_adoption = |it: &Link| it.ending() == Some(LinkEnding::Adoption);
+            let stays_ended = adopted.is_some() && is_by_adoption(link);
+            // The ward's own death or adoption does not undo the takeover.
+            let is_taken = !stays_ended
+                && !lasts(ward, link)
+                && is_taken_by(ward, link, |it| lasts(ward, it) || is_by_adoption(it));
             let is_alive = died(self.after(other)).is_none();
             let replaced = link.ended.as_ref().filter(|_| is_taken && is_alive);
             let replaced = replaced.map(|end| (LinkEnding::Termination, end.date));
-            let end = replaced.or(self.end_by_death(at, (place, other)));
+            let adopted = adopted.map(|day| (LinkEnding::Adoption, day));
+            let end = replaced.or(adopted).or(death);
             self.set_end(at, (place, other), end);
         }
         Ok(())

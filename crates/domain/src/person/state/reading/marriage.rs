@@ -75,7 +75,9 @@ pub(super) fn is_disputed(view: &dyn View, person: &PersonVersion) -> Result<boo
     let is_flagged = person.findings.iter().any(|it| {
         matches!(
             it.code,
-            FindingCode::MergeConflict | FindingCode::RelativeContradicted
+            FindingCode::MergeConflict
+                | FindingCode::RelativeContradicted
+                | FindingCode::SpouseMayBeDead
         ) && ["marital_status", "spouse"].contains(&it.field.as_str())
     });
     if is_flagged || is_queried_spouse(view, person)? {

@@ -143,7 +143,11 @@ impl Step {
             if new.ending() == Some(LinkEnding::Moved) && !is_parted {
                 continue;
             }
-            if !old.is_void() && (new.is_void() || new.since != old.since) {
+            // A link that moves with a corrected date of birth redates no recognition.
+            let follows_birth = made == EventKind::ParentageRegistered
+                && !old.from_forms
+                && after.revision.amends.is_none_or(|it| it.date.is_none());
+            if !old.is_void() && (new.is_void() || new.since != old.since && !follows_birth) {
                 revised.push((made, new.is_void()));
             }
             if ruling(old).is_some() && ruling(old) != ruling(new) {
