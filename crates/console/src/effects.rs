@@ -285,7 +285,8 @@ fn digest(
                 it.household_id,
                 it.members_after,
                 it.head_changes,
-                it.head_missing
+                it.head_missing,
+                it.overruled.len()
             ]));
         }
         for it in &effects.cards {

@@ -30,14 +30,16 @@ const TITLE: &str = "command.JoinHousehold";
 struct Home {
     parent: String,
     relation: Option<Relation>,
+    head_is_parent: bool,
     /// The head and the address.
     description: String,
 }
 
-/// The child's relation to the head, given a parent's.
+/// The child's relation to the head, given a parent's. The child of the head's spouse need not be
+/// the head's.
 fn relation_of_child(parent: Relation) -> Option<Relation> {
     match parent {
-        Relation::Head | Relation::Spouse => Some(Relation::Child),
+        Relation::Head => Some(Relation::Child),
         Relation::Child => Some(Relation::Grandchild),
         Relation::Sibling => Some(Relation::NephewOrNiece),
         Relation::Parent => Some(Relation::Sibling),
@@ -68,6 +70,7 @@ async fn home(page: &Page, parents: [&str; 2]) -> Result<Option<Home>, ErrorDeta
     let head = members.iter().find(|it| it.relation() == Relation::Head);
     Ok(head.map(|head| Home {
         relation: relation(&parent.pin).or_else(|| relation(parents[1])),
+        head_is_parent: !head.pin.is_empty() && parents.contains(&head.pin.as_str()),
         description: ui::join(" · ", [ui::name(head.name.as_ref()), page.home(&parent)]),
         parent: parent.pin.clone(),
     }))
@@ -93,6 +96,9 @@ pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, Er
                     .map(i32::from)
                     .contains(it)
             };
+            if chosen == Some(Relation::Child as i32) && !home.head_is_parent {
+                input.set("joined.not_parent", "on");
+            }
             match chosen.or(home.relation.map(i32::from)).filter(is_possible) {
                 Some(relation) => input.set("joined.relation", relation.to_string()),
                 None => input.set("joined.problem", no_relation),
@@ -108,6 +114,7 @@ pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, Er
     Ok(html! {
         @if input.checked(WITH) {
             p.notice { (page.tf("newborn.review", &[&input.get("joined.description"), &relation])) }
+            @if input.checked("joined.not_parent") { p.notice.warn { (page.t("newborn.not_parent")) } }
         }
     })
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, Tie};
 use maud::{Markup, html};
 
-use crate::Page;
 use crate::counter::{family, reversal};
 use crate::person::{self, ByNumber, word};
+use crate::{Page, ui};
 
 #[derive(Default)]
 pub(super) struct Description {
@@ -15,6 +15,8 @@ pub(super) struct Description {
     /// A person, household or card, and what happens to it.
     changes: Vec<(String, Vec<String>)>,
     notes: Vec<&'static str>,
+    /// The entered relations to a head that will not be shown.
+    overruled: Vec<String>,
 }
 
 struct Writer<'a> {
@@ -66,6 +68,7 @@ impl Description {
     pub(super) fn render(&self, page: &Page) -> Markup {
         let list = |lines: &[String]| html! { ul { @for line in lines { li { (line) } } } };
         html! {
+            @for line in &self.overruled { p.notice.warn { (line) } }
             @if !self.changes.is_empty() {
                 h2 { (page.t("effects.title")) }
                 @for (subject, lines) in &self.changes { h3 { (subject) } (list(lines)) }
@@ -267,6 +270,15 @@ impl Writer<'_> {
             .map(|it| page.tf(it.0, &[&before, &after]));
         let subject = page.tf("effects.household", &[&page.place(effect.place.as_ref())]);
         self.out.changes.push((subject, lines.collect()));
+        for member in &effect.overruled {
+            let name = ui::name(member.name.as_ref());
+            let relation = word(page, member.entered().as_str_name());
+            let head = member.head.as_ref().map(|head| ui::name(Some(head)));
+            let head = head.map(|head| page.tf("effects.head_is", &[&head]));
+            let warning = page.tf("effects.overruled", &[&name, &relation]);
+            let line = ui::join(" ", [warning, head.unwrap_or_default()]);
+            self.out.overruled.push(line);
+        }
     }
 
     fn card(&mut self, effect: &v1::CardEffect) {

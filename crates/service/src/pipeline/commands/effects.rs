@@ -1,5 +1,7 @@
 //! What a command does to other records, households and cards, as far as a caller may see it.
 
+use std::collections::BTreeSet;
+
 use banyan_domain::cards::{Card, CardId, CardKey, CardValue, CardView as _};
 use banyan_domain::law::policy::{Action, Fields, Resource, decide};
 use banyan_domain::residence::moves::MoveState;
@@ -9,6 +11,7 @@ use banyan_domain::{
     Outcome, PersonId, PersonRef, PersonVersion, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
+use banyan_wire::person::name_to_wire;
 use banyan_wire::v1;
 
 use crate::pipeline::redaction::{ResponseBudget, is_successor, with_fields};
@@ -59,9 +62,38 @@ impl<'a> Reader<'a> {
         )
     }
 
+    /// The readable members whose entered relation stops being shown. Adds the persons whom that
+    /// names to `named`.
+    fn overruled(
+        &self,
+        before: Option<&HouseholdVersion>,
+        after: &HouseholdVersion,
+        named: &mut Vec<PersonId>,
+    ) -> Result<Vec<v1::OverruledRelation>, ViewFault> {
+        let mut all = Vec::new();
+        for member in after.living() {
+            let is_known = before.is_some_and(|it| it.members.contains(member));
+            let Some(entered) = member.overruled().filter(|_| !is_known) else {
+                continue;
+            };
+            let Some(record) = self.record(member.person)? else {
+                continue;
+            };
+            let head = after.head().map_or(Ok(None), |head| self.record(head))?;
+            named.extend(head.iter().chain([&record]).map(|it| it.person));
+            all.push(v1::OverruledRelation {
+                name: Some(name_to_wire(&record.data.name)),
+                entered: entered.relation().code(),
+                head: head.map(|head| name_to_wire(&head.data.name)),
+            });
+        }
+        Ok(all)
+    }
+
     fn household(
         &self,
         after: &HouseholdVersion,
+        named: &mut Vec<PersonId>,
     ) -> Result<Option<v1::HouseholdEffect>, ViewFault> {
         let before = self.view.household(after.household)?;
         // A household is visible through any of its members.
@@ -75,7 +107,11 @@ impl<'a> Reader<'a> {
             is_visible = is_visible || self.record(member.person)?.is_some();
         }
         let count = |it: &HouseholdVersion| it.living().count() as u32;
-        Ok(is_visible.then(|| v1::HouseholdEffect {
+        if !is_visible {
+            return Ok(None);
+        }
+        Ok(Some(v1::HouseholdEffect {
+            overruled: self.overruled(before.as_ref(), after, named)?,
             household_id: before.as_ref().map_or(0, |it| it.household.get()),
             members_before: before.as_ref().map_or(0, count),
             members_after: count(after),
@@ -130,7 +166,9 @@ pub(super) fn of(
                 continue;
             }
             Mutation::PutHousehold(after) => {
-                effects.households.extend(reader.household(after)?);
+                effects
+                    .households
+                    .extend(reader.household(after, &mut persons)?);
                 continue;
             }
             Mutation::SetCardEntry(_, Some(CardValue::Card(after))) => (after.id, Some(&**after)),
@@ -165,6 +203,8 @@ pub(super) fn of(
             persons.push(before.person);
         }
     }
+    let mut seen = BTreeSet::new();
+    persons.retain(|person| seen.insert(*person));
     Ok((effects, persons))
 }
 
