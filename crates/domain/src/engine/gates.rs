@@ -192,6 +192,14 @@ features! {
     DocumentMarks: RELEASE_0_5, Enabled;
     /// A correction may leave out a representative whose authority a death or an adoption ended.
     EndedAuthority: RELEASE_0_5, Enabled;
+    /// A relation to the head is checked against the status, sex, age and relatives of the two.
+    CheckedRelations: RELEASE_0_5, Migration;
+    /// The death of a partner whom only a household implies puts the marital status in doubt.
+    ImpliedCouples: RELEASE_0_5, Migration;
+    /// An adoption ends the child's guardianship.
+    AdoptionEndsCare: RELEASE_0_5, Migration;
+    /// The links that a birth made follow a corrected date of birth.
+    BirthDatesLinks: RELEASE_0_5, Migration;
 }
 
 impl Feature {

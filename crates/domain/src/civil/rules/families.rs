@@ -4,7 +4,9 @@
 //! derives the links, marital status, relatives and household of everybody affected. A court comes
 //! before an office, and an office before a form. Forms that disagree give a finding.
 
+mod assumed;
 mod close_marriages;
+mod couples;
 pub(crate) mod dates;
 mod derive;
 mod entry;
@@ -16,7 +18,9 @@ mod nationality;
 mod neighbours;
 mod origin;
 mod parents;
+mod relations;
 
+pub(crate) use assumed::may_rest_on_assumption;
 pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
 pub(crate) use nationality::lacks_nationality;
@@ -61,6 +65,8 @@ pub(crate) struct Family<'a> {
     restated: Vec<At>,
     /// The command has confirmed an inferred value of its first record.
     has_confirmed: bool,
+    /// Records whose implied partner is looked for in earlier households too.
+    survivors: Vec<At>,
 }
 
 /// Adds the effects of a command on families, or refuses a value that the derivation overrules.
@@ -94,6 +100,7 @@ pub(crate) fn restore(
     let family = Family::new(work, &mut change);
     match repair {
         Repair::LimitLifted => family.follow_lifted_limits(person)?,
+        Repair::FamilyRechecked => family.follow_assumptions(person)?,
         _ => family.follow_repair(person, repair)?,
     }
     Ok(change)
@@ -148,6 +155,7 @@ impl<'a> Family<'a> {
             queue: VecDeque::new(),
             restated: Vec::new(),
             has_confirmed: false,
+            survivors: Vec::new(),
         }
     }
 
