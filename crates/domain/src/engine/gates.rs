@@ -184,6 +184,10 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// The events of both merged records count from their dates, and the latest gives the value.
+    MergeKeepsDates: RELEASE_0_5, Migration;
+    /// A marriage or recognition without a link keeps its place, and a marriage how it ended.
+    UnlinkedDetails: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

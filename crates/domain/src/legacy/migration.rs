@@ -2,6 +2,7 @@
 
 mod deletions;
 mod indexes;
+mod merges;
 mod repair;
 mod timeline;
 
@@ -75,7 +76,8 @@ pub fn migrate_to(
             repair_families(view, position, persons, recounted, repair)
         }
         FeatureLevel::RELEASE_0_5 => {
-            let indexed = indexes::add_streets(view, persons.clone())?;
+            let mut indexed = indexes::add_streets(view, persons.clone())?;
+            indexed.extend(merges::recount(view, persons.clone())?);
             let repairs = [
                 Repair::NationalityRestored,
                 Repair::HouseholdNumberRestored,

@@ -2,11 +2,13 @@
 //!
 //! Past dates, the current value after a late entry and the statistics all read this timeline.
 
+pub(crate) mod merged;
+
 use crate::mistakes::parted::Parted;
 use crate::mistakes::revision::Standing;
 use crate::{
     CalendarDate, EmailAddress, FIELDS, FieldValue, MobileNumber, PersonData, PersonField,
-    PersonVersion,
+    PersonVersion, VersionNumber,
 };
 
 /// A value that holds until the next span begins.
@@ -29,14 +31,17 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
         versions: &[&'a PersonVersion],
         read: impl Fn(&'a PersonVersion) -> T,
     ) -> Self {
-        Self::build(versions, &read, &read, false)
+        Self::build(versions, &read, &read, false, |_, _, _| None)
     }
 
+    /// `join` gets the timeline so far, the next version and whether that changes the value. If the
+    /// version is a merge, it may return the timeline of both records.
     fn build(
         versions: &[&'a PersonVersion],
         current: impl Fn(&'a PersonVersion) -> T,
         stated: impl Fn(&'a PersonVersion) -> T,
         keeps_later: bool,
+        mut join: impl FnMut(&Self, VersionNumber, bool) -> Option<Self>,
     ) -> Self {
         let span = |from, source| Span {
             from,
@@ -55,6 +60,7 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
         // Those of them whose reversal is still to come.
         let mut open = Vec::new();
         let parted = Parted::of(versions.iter().copied());
+        let mut merged_on = None;
         for pair in versions.windows(2) {
             // What a parted merge brought was another person's, and never held.
             let number = pair[1].version;
@@ -67,6 +73,14 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
             let parts = parted.iter().any(|it| it.filled.end == number);
             let standing = Standing::of(pair[1], amendments.iter().copied());
             let (old, new) = (current(pair[0]), span(standing.date(), pair[1]));
+            if let Some(joined) = join(&timeline, number, new.value != old) {
+                (timeline, merged_on) = (joined, Some(pair[1].day_entered()));
+                // A value that the merge chose over the latest event holds from the merge on.
+                if open.is_empty() {
+                    timeline.end_with(span(merged_on, pair[1]));
+                }
+                continue;
+            }
             // Skipping or moving its event has already done what such an amendment does.
             let is_done = pair[1].revision.amends.is_some_and(|it| {
                 keeps_later
@@ -104,7 +118,11 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
                 && (has_reverted || parts)
                 && last.value != current(pair[1])
             {
-                *last = span(last.from, pair[1]);
+                if last.source.person == pair[1].person {
+                    *last = span(last.from, pair[1]);
+                } else {
+                    timeline.end_with(span(merged_on, pair[1]));
+                }
             }
         }
         timeline
@@ -128,6 +146,17 @@ impl<'a, T: Copy + PartialEq> Timeline<'a, T> {
         // An event that is taken back leaves no span that could supersede a late entry.
         let takes_back = start < end && self.0[start - 1].value == new.value;
         self.0.splice(start..end, (!takes_back).then_some(new));
+    }
+
+    /// Adds a last span, unless the timeline ends with its value.
+    fn end_with(&mut self, new: Span<'a, T>) {
+        if self.last().is_some_and(|last| last.value != new.value) {
+            self.insert(new, false);
+        }
+    }
+
+    pub(crate) fn has_held(&self, value: T) -> bool {
+        self.0.iter().any(|span| span.value == value)
     }
 
     /// The span that holds on a day, followed by the later ones.
@@ -158,6 +187,16 @@ pub(crate) enum Value<'a> {
     Field(FieldValue<'a>),
     Mobile(Option<&'a MobileNumber>),
     Email(Option<&'a EmailAddress>),
+}
+
+impl Value<'_> {
+    pub(crate) fn is_empty(self) -> bool {
+        match self {
+            Self::Field(value) => value.is_empty(),
+            Self::Mobile(value) => value.is_none(),
+            Self::Email(value) => value.is_none(),
+        }
+    }
 }
 
 impl Item {
@@ -214,13 +253,14 @@ impl Item {
         late.unwrap_or(&version.data)
     }
 
-    /// `versions` is oldest first.
+    /// The timeline of one record, in which a merge is a correction. `versions` is oldest first.
     pub(crate) fn timeline<'a>(self, versions: &[&'a PersonVersion]) -> Timeline<'a, Value<'a>> {
         Timeline::build(
             versions,
             |it| self.value(&it.data),
             |it| self.value(self.stated_by(it)),
             self.is_changeable(),
+            |_, _, _| None,
         )
     }
 }

@@ -11,6 +11,7 @@ use crate::civil::entered::Words;
 use crate::civil::link::Link;
 use crate::person::fields::PersonField;
 use crate::person::record::{PersonData, TemporaryStay};
+use crate::person::timeline::merged::{Life, Merge};
 use crate::person::timeline::{Item, Timeline};
 use crate::person::version::PersonVersion;
 use crate::values::date::{CalendarDate, DeathDate};
@@ -18,10 +19,21 @@ use crate::values::ids::VersionNumber;
 
 /// What was true on a day, as far as these versions of one person tell, from the first one on. The number, the version and where it comes from are those of the last:
 /// they say who it is and up to where it was looked. None: nobody had been born.
+/// [`Past`](crate::person::Past) also reads the records that were merged into this one.
 #[must_use]
 pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVersion> {
+    true_on_with(versions, &[], day)
+}
+
+/// Like [`true_on`], with the events of merged records.
+pub(crate) fn true_on_with(
+    versions: &[PersonVersion],
+    merges: &[Merge],
+    day: CalendarDate,
+) -> Option<PersonVersion> {
     let last = versions.last()?;
     let all = &Vec::from_iter(versions);
+    let life = Life::new(all, merges);
     let (death, death_recorded) = Timeline::of(all, |it| (&it.death, it.death_recorded))
         .on(day)?
         .value;
@@ -30,12 +42,12 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
         late_change: None,
         death: death.clone(),
         death_recorded,
-        residence: Timeline::of(all, |it| it.residence).on(day)?.value,
+        residence: life.of_home(|it| it.residence).on(day)?.value,
         officer: Timeline::of(all, |it| &it.officer).on(day)?.value.clone(),
         ..last.clone()
     };
     for item in Item::all() {
-        let source = item.timeline(all).on(day)?.source;
+        let source = life.timeline(item).on(day)?.source;
         item.copy(item.stated_by(source), Arc::make_mut(&mut truth.data));
     }
     if truth.data.birth_date.certainly_after(day) {
@@ -53,11 +65,17 @@ pub fn true_on(versions: &[PersonVersion], day: CalendarDate) -> Option<PersonVe
         }
     }
     let links = written.links_on(&last.links, day);
-    named_relatives::follow(data, versions, &links, day);
+    let brings_events = |merge: &Merge| {
+        at(versions, merge.version).is_some_and(|it| day < it.day_entered())
+            && merge.closed.iter().skip(1).any(|it| it.since.is_some())
+    };
+    let is_mixed = merges.iter().any(brings_events);
+    named_relatives::follow(data, versions, &links, day, is_mixed);
     if let Some(entered) = &mut truth.entered {
         // The entered household of that day tells whether an office had registered the residence.
-        let then = versions
-            .iter()
+        let closed = merges.iter().flat_map(|it| &it.closed);
+        let then = closed
+            .chain(versions)
             .rfind(|it| it.residence == truth.residence)?;
         let mut stated = PersonData::clone(&truth.data);
         stated.copy_field(PersonField::Household, then.stating(PersonField::Household));

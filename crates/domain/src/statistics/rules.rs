@@ -28,12 +28,12 @@ impl Deltas {
         // The cards that may now count differently, as they will be.
         let mut cards = BTreeMap::<CardId, Card>::new();
         for &(before, after) in &versions {
-            // A parting can change a record's past and leave its present values as they are.
-            let changes_past = |it| work.has(Feature::Timeline) && Census::needs_history(it, after);
+            let census = Census::of(work.features, after.person);
+            // A merge or a parting can change a record's past and leave its present values as they are.
+            let changes_past = |it| work.has(Feature::Timeline) && census.needs_history(it, after);
             if before.is_some_and(|it| it.is_indexed_like(after) && !changes_past(it)) {
                 continue;
             }
-            let census = Census::of(work.features, after.person);
             deltas.follow(work.view, census, before, after)?;
             if let Some(before) = before {
                 let counted = |it: &PersonVersion| {
@@ -85,7 +85,7 @@ impl Deltas {
     ) -> Result<(), ViewFault> {
         match before {
             None => self.add(census.facts(view, &[after])?, 1),
-            Some(before) if Census::needs_history(before, after) => {
+            Some(before) if census.needs_history(before, after) => {
                 let history = history(view, after.person)?;
                 let versions = Vec::from_iter(history.iter().rev().chain([after]));
                 self.add(census.facts(view, &versions[..history.len()])?, -1);

@@ -208,9 +208,19 @@ impl Told {
 impl Sources {
     fn of(view: &ReadView, known: &PersonVersion, past: Past) -> Result<Self, ViewFault> {
         let mut sources = Self::default();
-        visit_standing(view, known, |before, version, since| {
+        // On a past day, an item may come from a record that was merged into this one.
+        let mut closed = Vec::new();
+        for tie in known.closed_records().filter(|_| past.true_on.is_some()) {
+            closed.extend(view.known_at(tie.person, past.known_at)?);
+        }
+        let mut visit = |before: Option<&PersonVersion>,
+                         version: &PersonVersion,
+                         since: Option<CalendarDate>| {
+            let is_merge = version.provenance.command == banyan_domain::CommandName::MergeRecords;
             let new = |same: fn(&PersonVersion, &PersonVersion) -> bool| {
-                past.has(since) && before.is_none_or(|before| !same(before, version))
+                past.has(since)
+                    && before.is_none_or(|before| !same(before, version))
+                    && (closed.is_empty() || !is_merge && same(version, known))
             };
             let from = || Some(version.provenance.clone());
             if new(|one, other| {
@@ -225,7 +235,10 @@ impl Sources {
             if new(|one, other| one.data.temporary_absence == other.data.temporary_absence) {
                 sources.absence = from();
             }
-        })?;
+        };
+        for record in closed.iter().chain([known]) {
+            visit_standing(view, record, &mut visit)?;
+        }
         Ok(sources)
     }
 }

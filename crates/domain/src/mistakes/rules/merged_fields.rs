@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::merged_links;
+use super::{merged_dates, merged_links};
 use crate::civil::rules::{families, naming};
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
@@ -11,6 +11,7 @@ use crate::legacy::level_1::link_reassignment;
 use crate::mistakes::parted::filled_by;
 use crate::person::rules::correction;
 use crate::person::timeline::Item;
+use crate::person::timeline::merged::{HOME, MARRIAGE};
 use crate::residence::rules::households::Households;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
@@ -18,10 +19,6 @@ use crate::{
     PersonData, PersonField, PersonId, PersonVersion, Place, Rejection, RelationToHead,
     RelationshipRole, VersionNumber, ViewFault,
 };
-
-/// Fields that come from one record together, so that they cannot contradict each other.
-const MARRIAGE: [PersonField; 2] = [PersonField::MaritalStatus, PersonField::Spouse];
-const HOME: [PersonField; 2] = [PersonField::PermanentResidence, PersonField::Household];
 
 /// The officer's choice for a field: whether to take the closed record's value.
 pub(crate) fn choice(command: &Duplicate, field: PersonField) -> Option<bool> {
@@ -145,7 +142,34 @@ pub(crate) fn fill(
     households: &mut Households,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     let kept = ours.clone();
-    let takes = |field| choice(command, field).unwrap_or_else(|| is_taken(field, &kept, closed));
+    let later = merged_dates::later(work, &kept, closed)?;
+    let has_later_move = merged_dates::has_later_move(work, &kept, closed);
+    let by_date = |item: Item| {
+        let found = later.iter().find(|it| it.item.name() == item.name());
+        found.map(|it| it.is_closed)
+    };
+    let moves = choice(command, PersonField::PermanentResidence).unwrap_or_else(|| {
+        has_later_move || is_taken(PersonField::PermanentResidence, &kept, closed)
+    });
+    // Otherwise the closed record adds a PIN, or a spouse whom the kept one does not name.
+    let marriages_differ = kept.data.marital_status != closed.data.marital_status
+        || !agree(
+            kept.data.value(PersonField::Spouse),
+            closed.data.value(PersonField::Spouse),
+        );
+    let takes = |field: PersonField| {
+        let dated = match field {
+            _ if HOME.contains(&field) => Some(moves),
+            _ if MARRIAGE.contains(&field) => {
+                by_date(Item::Field(PersonField::MaritalStatus)).filter(|_| marriages_differ)
+            }
+            // It has changed with a move that the merge may leave behind.
+            PersonField::CurrentResidence => by_date(Item::Field(field)).filter(|_| moves),
+            _ => by_date(Item::Field(field)),
+        };
+        let decided = choice(command, field).or(dated);
+        decided.unwrap_or_else(|| is_taken(field, &kept, closed))
+    };
     let mut data = PersonData::clone(&kept.data);
     for info in FIELDS
         .iter()
@@ -157,10 +181,21 @@ pub(crate) fn fill(
     if choice(command, PersonField::Contact).is_none() {
         data.contact.mobile = data.contact.mobile.or_else(|| contact.mobile.clone());
         data.contact.email = data.contact.email.or_else(|| contact.email.clone());
+        for item in [Item::Mobile, Item::Email] {
+            match by_date(item) {
+                Some(true) => item.copy(&closed.data, &mut data),
+                Some(false) => item.copy(&kept.data, &mut data),
+                None => {}
+            }
+        }
     }
-    let moves = takes(PersonField::PermanentResidence);
-    let held = match correction::held(work, &kept, &data)? {
-        None if moves && kept.official_residence().is_some() => Some("data.permanent_residence"),
+    // A later move ends a registered residence.
+    let bound = PersonVersion {
+        residence: kept.residence.filter(|_| !has_later_move),
+        ..kept.clone()
+    };
+    let held = match correction::held(work, &bound, &data)? {
+        None if moves && bound.official_residence().is_some() => Some("data.permanent_residence"),
         held => held,
     };
     if let Some(field) = held {
@@ -268,16 +303,35 @@ pub(crate) fn restore(
     let merged = filled_by(&work.history(kept.person)?, merged, closed.person);
     let filling = Filling::read(work, kept.person, merged)?;
     let (before, kept) = (&filling.before, &families::opened(work, kept)?);
-    let (is_derived, returns) = (filling.is_derived, filling.holds_home(kept));
+    let (is_derived, mut returns) = (filling.is_derived, filling.holds_home(kept));
+    // The registered household that the record left for the closed one's later move.
+    let left = before
+        .official_residence()
+        .and_then(|it| it.household())
+        .filter(|it| work.has(Feature::MergeKeepsDates) && filling.then.household() != Some(*it));
+    if let Some(id) = left {
+        returns &= work.household(id)?.members.len() < HOUSEHOLD_MEMBERS_MAX;
+    }
     filling.undo(kept, ours, returns);
+    for (item, late) in merged_dates::superseded(work, ours)? {
+        item.copy(item.stated_by(&late), Arc::make_mut(&mut ours.data));
+    }
     if returns {
         if is_derived && before.household() != closed.household() {
             households.pass_relation(work, kept, closed)?;
         }
         households.leave(work, kept)?;
+        if let Some(id) = left {
+            Arc::make_mut(&mut ours.data).permanent_residence = work.household(id)?.place;
+            households.reenter_as(work, ours, false)?;
+        }
     }
     // The seat from the record's own form. Level 3 matches the form again if it is taken.
-    if let (true, Some(id), Some(stated)) = (returns, before.household(), &before.data.household) {
+    if let (true, Some(id), Some(stated)) = (
+        returns && left.is_none(),
+        before.household(),
+        &before.data.household,
+    ) {
         let (household, to_head) = (households.of(work, id)?, RelationToHead::stated(stated));
         let is_head = to_head == RelationToHead::HEAD;
         let has_room = household.members.len() < HOUSEHOLD_MEMBERS_MAX;

@@ -2,6 +2,7 @@
 
 pub(crate) mod annulment;
 pub(crate) mod duplicate;
+mod merged_dates;
 pub(crate) mod merged_fields;
 pub(crate) mod merged_links;
 pub(crate) mod reversal;

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
+use crate::person::state::merges;
 use crate::person::timeline::Item;
-use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, ViewFault};
+use crate::person::timeline::merged::Life;
+use crate::{Finding, FindingCode, PersonData, PersonVersion, Rejection, Timestamp, ViewFault};
 
 /// The first item that differs although it cannot change from a date.
 pub(crate) fn unchangeable(before: &PersonData, after: &PersonData) -> Option<&'static str> {
@@ -29,10 +31,13 @@ pub(crate) fn place(
     }
     let history = work.history(current.person)?;
     let versions = Vec::from_iter(history.iter().rev());
+    let kept = Some(current).filter(|_| work.has(Feature::MergeKeepsDates));
+    let merges = merges(work.view, kept, Timestamp(i64::MAX))?;
+    let life = Life::new(&versions, &merges);
     let entered = Arc::clone(&version.data);
     for item in Item::all().filter(|it| it.is_changeable()) {
         if item.value(&entered) != item.value(&current.data)
-            && item.timeline(&versions).since(since).len() > 1
+            && life.timeline(item).since(since).len() > 1
         {
             supersede(version, item, &current.data);
             version.late_change = Some(Arc::clone(&entered));

@@ -3,7 +3,8 @@
 pub(crate) mod past;
 pub(crate) mod reading;
 
-use crate::{PersonId, PersonVersion, Pin, VersionNumber, View, ViewFault};
+use crate::person::timeline::merged::Merge;
+use crate::{PersonId, PersonVersion, Pin, Timestamp, VersionNumber, View, ViewFault};
 
 /// All versions of a record, newest first.
 pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVersion>, ViewFault> {
@@ -12,6 +13,24 @@ pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVer
         versions.extend(view.version_at(person, VersionNumber(number))?);
     }
     Ok(versions)
+}
+
+/// The merges that hold in a version, as they were known at a time.
+pub(crate) fn merges(
+    view: &dyn View,
+    kept: Option<&PersonVersion>,
+    known_at: Timestamp,
+) -> Result<Vec<Merge>, ViewFault> {
+    let mut merges = Vec::new();
+    for tie in kept.into_iter().flat_map(PersonVersion::closed_records) {
+        let versions = history(view, tie.person)?.into_iter();
+        let open = versions.skip_while(|it| it.provenance.time > known_at || it.is_closed());
+        let mut closed = Vec::from_iter(open);
+        closed.reverse();
+        let version = tie.recorded;
+        merges.push(Merge { version, closed });
+    }
+    Ok(merges)
 }
 
 /// The PINs that a record has had, newest first.

@@ -7,7 +7,7 @@ use crate::RelationshipRole::{AdoptiveParent, ClosedRecord, Guardian, Parent, Sp
 use crate::civil::entered::{Words, as_entered, household_number};
 use crate::engine::gates::Feature;
 use crate::mistakes::revision::Standing;
-use crate::person::valid_time::true_on;
+use crate::person::valid_time::true_on_with;
 use crate::{
     CalendarDate, CommandName, HouseholdId, HouseholdVersion, Link, Member, PersonId,
     PersonVersion, RelatedPerson, RelationToHead, Text, Timestamp, VersionNumber, View, ViewFault,
@@ -37,7 +37,7 @@ impl Past<'_> {
     /// The state cannot be read.
     pub fn person(&self, id: PersonId) -> Result<Option<PersonVersion>, ViewFault> {
         let versions = self.versions(id, self.known_at)?;
-        let Some(mut truth) = true_on(&versions, self.day) else {
+        let Some(mut truth) = self.truth(&versions)? else {
             return Ok(None);
         };
         if !truth.is_gone() && self.view.features()?.level >= Feature::DerivedFamily.level() {
@@ -64,6 +64,12 @@ impl Past<'_> {
             }
         }
         Ok(versions)
+    }
+
+    /// What a record's versions, and the records that they show as merged into it, say of the day.
+    fn truth(&self, versions: &[PersonVersion]) -> Result<Option<PersonVersion>, ViewFault> {
+        let merges = super::merges(self.view, versions.last(), self.known_at)?;
+        Ok(true_on_with(versions, &merges, self.day))
     }
 
     fn name_relatives(
@@ -108,7 +114,7 @@ impl Past<'_> {
                 None => theirs.iter().any(|it| it.data.name == named.name),
             };
             let named = fields.into_iter().flatten().find(is_meant);
-            if let Some((named, then)) = named.zip(true_on(&theirs, self.day)) {
+            if let Some((named, then)) = named.zip(self.truth(&theirs)?) {
                 rename(named, &then);
             }
         }
@@ -123,13 +129,14 @@ impl Past<'_> {
         let (Some(id), Some(stated)) = (truth.household(), &entered.household) else {
             return Ok(());
         };
-        let Some(household) = self.household_with(id, |it| it == person)? else {
+        let is_own = |listed| truth.all_records().any(|it| it == listed);
+        let Some(household) = self.household_with(id, is_own)? else {
             return Ok(());
         };
         let mut shown = None;
         if let Some(head) = household.head()
             && let Some(own) = household.living().find(|it| it.person == person)
-            && let Some(then) = true_on(&self.versions(head, self.known_at)?, self.day)
+            && let Some(then) = self.truth(&self.versions(head, self.known_at)?)?
         {
             let earlier = truth.data.household.as_ref().unwrap_or(stated);
             let mut heads = earlier.head().into_iter().chain(stated.head());
@@ -188,7 +195,8 @@ impl Past<'_> {
             return Ok(None);
         };
         let term = terms.rfind(|it| !it[0].is_later).unwrap_or(first);
-        let mut head = term.iter().rev().find_map(|it| it.version.last_head());
+        let listed_head = term.iter().rev().find_map(|it| it.version.last_head());
+        let mut head = listed_head;
         if let Some(id) = head {
             let record = self.versions(id, self.known_at)?.pop();
             // A kept record was the head only in place of a record that has since been parted.
@@ -222,26 +230,39 @@ impl Past<'_> {
             .chain(&entries)
             .flat_map(|it| &it.version.members)
         {
-            let person = listed.person;
-            if seen.contains(&person) || !wanted(person) && Some(person) != head {
+            let mut person = listed.person;
+            let is_head = [head, listed_head].contains(&Some(person));
+            if seen.contains(&person) || !wanted(person) && !is_head {
                 continue;
             }
             seen.push(person);
-            let versions = self.versions(person, self.known_at)?;
-            let truth = true_on(&versions, self.day).filter(|it| it.household() == Some(id));
+            let mut versions = self.versions(person, self.known_at)?;
+            // A person who lived here only under a record that was merged later.
+            let kept = versions.last().and_then(PersonVersion::merged_into);
+            if let Some(kept) =
+                kept.filter(|it| !seen.contains(it) && seat(&entries, *it).is_none())
+            {
+                seen.push(kept);
+                (person, versions) = (kept, self.versions(kept, self.known_at)?);
+            }
+            let truth = self
+                .truth(&versions)?
+                .filter(|it| it.household() == Some(id));
             let (Some(truth), Some(record)) = (truth, versions.last()) else {
                 continue;
             };
-            let seat = seat(term, person);
+            let own_seat = seat(term, person);
+            let seat = record.all_records().find_map(|it| seat(term, it));
             let is_current = |it: &Member| newest.version.living().any(|now| std::ptr::eq(now, it));
             let to_head = match (head, seat) {
                 (Some(head), _) if head == person => {
-                    seat.map_or(RelationToHead::HEAD, |it| it.to_head.clone())
+                    own_seat.map_or(RelationToHead::HEAD, |it| it.to_head.clone())
                 }
                 (Some(head), _) => self.relation(record, head, seat, seat.is_some_and(is_current)),
                 (None, _) => seat.unwrap_or(listed).to_head.clone(),
             };
             members.push(Member {
+                person,
                 to_head,
                 gone: truth.is_gone() || record.is_closed(),
                 ..seat.unwrap_or(listed).clone()

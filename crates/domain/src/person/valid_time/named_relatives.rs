@@ -8,12 +8,14 @@ use crate::values::codes::MaritalStatus;
 use crate::values::date::CalendarDate;
 use crate::values::level::FeatureLevel;
 
-/// Holds the items against the links of the day.
+/// Holds the items against the links of the day. If `is_mixed`, the items may come from a merged
+/// record that lacked some of the links.
 pub(crate) fn follow(
     data: &mut PersonData,
     versions: &[PersonVersion],
     held: &[Link],
     day: CalendarDate,
+    is_mixed: bool,
 ) {
     let is_later = |pair: &[PersonVersion]| {
         let [old, new] = [&pair[0].data, &pair[1].data].map(|it| {
@@ -25,7 +27,10 @@ pub(crate) fn follow(
         });
         old != new && Standing::of(&pair[1], versions).date() > Some(day)
     };
-    if versions.last().is_some_and(|it| is_settled(it, day)) && !versions.windows(2).any(is_later) {
+    if !is_mixed
+        && versions.last().is_some_and(|it| is_settled(it, day))
+        && !versions.windows(2).any(is_later)
+    {
         // Nothing has happened since, so the stored values are those of the day.
         return;
     }

@@ -123,6 +123,16 @@ impl Households {
         work: &Work<'_>,
         person: &PersonVersion,
     ) -> Result<(), ViewFault> {
+        self.reenter_as(work, person, true)
+    }
+
+    /// Like [`Self::reenter`], for a place from a form or a registered one.
+    pub(crate) fn reenter_as(
+        &mut self,
+        work: &Work<'_>,
+        person: &PersonVersion,
+        from_form: bool,
+    ) -> Result<(), ViewFault> {
         let Some(id) = person.household() else {
             return Ok(());
         };
@@ -135,7 +145,7 @@ impl Households {
             if let Some(seat) = then
                 .members
                 .iter()
-                .find(|it| it.person == person.person && it.from_form)
+                .find(|it| it.person == person.person && it.from_form == from_form)
             {
                 let is_head = *seat.entered() == RelationToHead::HEAD;
                 let head = if is_head {

@@ -90,12 +90,14 @@ impl Census {
     }
 
     /// Whether a new version can change more than [`Self::of_newest`].
-    pub(crate) fn needs_history(before: &PersonVersion, after: &PersonVersion) -> bool {
+    pub(crate) fn needs_history(self, before: &PersonVersion, after: &PersonVersion) -> bool {
+        let [was_merged, is_merged] = [before, after].map(|it| it.closed_records().count());
         movements::Address::of(before) != movements::Address::of(after)
             || before.data.birth_date != after.data.birth_date
             || before.data.birth_registration_place != after.data.birth_registration_place
             || after.revision.amends.is_some()
-            || after.closed_records().count() < before.closed_records().count()
+            || is_merged < was_merged
+            || is_merged > was_merged && self.has(Feature::MergeKeepsDates)
             || before.death != after.death
             || before.death_recorded != after.death_recorded
             || before.is_closed() != after.is_closed()

@@ -3,12 +3,14 @@
 //! The path ends where the person is counted today, and its dates never decrease. The population
 //! at the end of a month is therefore today's, less all later movements, and is never negative.
 
-use crate::person::timeline::Timeline;
+use crate::engine::gates::Feature;
+use crate::person::state::merges;
+use crate::person::timeline::merged::Life;
 use crate::statistics::{Cell, Census, Fact, Movement};
 use crate::units::may_be_unsettled_in;
 use crate::{
-    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Place, ReformNumber, UnitsOn,
-    View, ViewFault,
+    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Place, ReformNumber, Timestamp,
+    UnitsOn, View, ViewFault,
 };
 
 /// A version's permanent residence, or the reason why it has none.
@@ -56,7 +58,9 @@ pub(crate) fn facts(
 
     // Each day on which the person came to a locality; `None` is abroad.
     let mut path: Vec<(CalendarDate, Option<Locality>)> = Vec::new();
-    let timeline = Timeline::of(versions, Address::of);
+    let kept = Some(*newest).filter(|_| census.has(Feature::MergeKeepsDates));
+    let merges = merges(view, kept, Timestamp(i64::MAX))?;
+    let timeline = Life::new(versions, &merges).of_home(Address::of);
     let spans = timeline.since(born);
     for (at, span) in spans.iter().enumerate() {
         let (day, address) = (span.from.unwrap_or(born).max(born), span.value);

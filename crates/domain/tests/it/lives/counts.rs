@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use banyan_domain::statistics::{Cell, Movement, Period, RowKey, Scope};
 use banyan_domain::{
-    CalendarDate, Command, Locality, MemoryView, PersonId, PersonVersion, Place, Sex, View as _,
-    WardCode, differing, true_on,
+    CalendarDate, Command, Locality, MemoryView, PersonId, PersonVersion, Place, Sex, Timestamp,
+    View as _, WardCode, differing, true_on,
 };
 
 use super::Verdict;
@@ -60,13 +60,22 @@ struct Past {
 }
 
 impl Past {
-    fn home(&mut self, month: u8) -> Option<&Place> {
+    fn home(&mut self, view: &MemoryView, month: u8) -> Option<&Place> {
         let home = self.homes.entry(month).or_insert_with(|| {
             let last = (28..=31)
                 .rev()
                 .find_map(|day| CalendarDate::new(YEAR, month, day).ok())?;
-            let then =
-                true_on(&self.versions, last).filter(|it| !is_dead(it) && !it.is_emigrant())?;
+            let newest = self.versions.last()?;
+            let past = banyan_domain::person::Past {
+                view,
+                day: last,
+                known_at: Timestamp(i64::MAX),
+            };
+            let then = match newest.closed_records().next() {
+                Some(_) => past.person(newest.person).unwrap(),
+                None => true_on(&self.versions, last),
+            };
+            let then = then.filter(|it| !is_dead(it) && !it.is_emigrant())?;
             Some(then.data.permanent_residence.clone())
         });
         home.as_ref()
@@ -194,7 +203,12 @@ impl Counts {
                 // A person without an address on that day may be counted in any ward.
                 let (mut here, mut anywhere) = (0, 0);
                 for person in town.open() {
-                    match self.pasts.get_mut(&person.person).unwrap().home(month) {
+                    match self
+                        .pasts
+                        .get_mut(&person.person)
+                        .unwrap()
+                        .home(view, month)
+                    {
                         Some(home) if home.is_empty() => anywhere += 1,
                         Some(home) if town.ward(home) == *ward => here += 1,
                         _ => {}
