@@ -203,6 +203,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         // A form is some 2.5 KiB as a struct. Without the box every element of a batch would be, an empty one too.
         .boxed(".banyan.v1.PersonVersion.entered").boxed(".banyan.internal.v1.StoredEntered.words").boxed(".banyan.v1.Command.kind")
         .boxed(".banyan.internal.v1.CommandEnvelope.queued")
+        .boxed(".banyan.internal.v1.StoredEntered.unlinked")
         .boxed(".banyan.v1.SubmitResponse.queued")
         .boxed(".banyan.v1.RegisterPerson.row")
         .boxed(".banyan.v1.Outcome.row")

@@ -9,7 +9,7 @@ use crate::person::timeline::Item;
 use crate::values::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use crate::{
     CalendarDate, Household, Link, LinkEnding, PersonData, PersonField, PersonId, PersonVersion,
-    RelationshipRole, Text, VersionNumber,
+    Place, RelationshipRole, Text, VersionNumber,
 };
 
 /// The fields whose stored value is derived.
@@ -41,6 +41,18 @@ pub struct Entered {
     pub assumed: Vec<PersonField>,
     /// This version only follows a change to another record, or an upgrade.
     pub is_derived: bool,
+    /// The details of the latest event with a relative who has no record. Later versions inherit
+    /// them, so read them from the event's own version.
+    pub unlinked: Option<Box<UnlinkedEvent>>,
+}
+
+/// What a link would hold if the other person had a record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum UnlinkedEvent {
+    /// Where a marriage or a recognition was registered.
+    Registered(Place),
+    /// How a marriage ended.
+    Ended(LinkEnding),
 }
 
 /// Entered values of some fields.

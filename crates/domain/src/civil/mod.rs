@@ -6,5 +6,6 @@ pub(crate) mod rules;
 pub(crate) mod unregistered;
 
 pub use entered::{
-    Entered, LaterSpouse, Listed, Remarriage, Words, as_entered, entered_by, household_number,
+    Entered, LaterSpouse, Listed, Remarriage, UnlinkedEvent, Words, as_entered, entered_by,
+    household_number,
 };

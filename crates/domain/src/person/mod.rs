@@ -19,6 +19,9 @@ pub use readers::lists::{
 };
 pub use state::past::Past;
 pub use state::reading::certainty::{Certainty, Inference, inferred};
+pub use state::reading::marriage::unlinked::{
+    UnlinkedEnd, UnlinkedMarriage, Wedding, unlinked_marriage,
+};
 pub use state::reading::{
     Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
 };

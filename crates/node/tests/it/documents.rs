@@ -76,6 +76,10 @@ fn a_marital_status_is_confirmed_only_while_known_and_undisputed() {
         fact(&issue(&api, "marriage-extract", &wife), "marriage_date"),
         Some("2022-03-04")
     );
+    assert_eq!(
+        fact(&issue(&api, "marital-status", &wife), "marriage_date"),
+        Some("2022-03-04")
+    );
 
     let single = adult(
         &api,

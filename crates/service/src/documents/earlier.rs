@@ -28,10 +28,12 @@ const DETAILS: [&[&str]; 5] = [
     ],
 ];
 
-/// The facts in full, and then without each combination of the groups of [`DETAILS`].
+/// The facts in full, and then without each combination of the groups of [`DETAILS`] and
+/// [`Stated::added`].
 pub(super) fn without_details(stated: Stated) -> Vec<Stated> {
+    let added = stated.added.clone();
     let mut all = vec![stated];
-    for group in DETAILS {
+    for group in DETAILS.into_iter().chain([added.as_slice()]) {
         let fewer = Vec::from_iter(all.iter().filter_map(|whole| {
             let mut rest = whole.clone();
             rest.facts.retain(|it| !group.contains(&it.name.as_str()));

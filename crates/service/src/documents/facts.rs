@@ -35,6 +35,8 @@ pub(super) struct Stated {
     pub(super) named: Vec<PersonId>,
     /// An area that may issue the document wherever the person lives.
     pub(super) handled_in: Option<AreaCode>,
+    /// The facts about a spouse without a record, which releases up to 0.4.0 left out.
+    pub(super) added: Vec<&'static str>,
 }
 
 enum Stop {
@@ -365,32 +367,21 @@ impl Gatherer<'_> {
     }
 
     fn marriage(&mut self) -> Result<(), Stop> {
-        let person = self.person;
-        let end = if let Some(version) = marriage::to_foreigner(self.view, person)? {
-            let nationality = person.data.spouse.as_ref().and_then(|it| it.nationality);
-            self.set(
-                "spouse_nationalities",
-                nationality.as_ref().map_or("", |it| it.as_str()),
-            );
-            self.set("marriage_date", version.since.ok_or(Refusal::NO_MARRIAGE)?);
-            self.source(&version.provenance);
-            let death = person
-                .death
-                .as_ref()
-                .filter(|_| person.life_status() == LifeStatus::Deceased);
-            require(
-                person.data.marital_status == Some(MaritalStatus::Married),
-                Refusal::NO_MARRIAGE,
-            )?;
-            death.map(|it| (LinkEnding::Death, it.date))
-        } else {
-            let link = self.reading.marriage().filter(|it| !it.from_forms);
-            let link = link.ok_or(Refusal::NO_MARRIAGE)?;
-            self.spouse(link)?;
-            self.set("marriage_place", self.place(PlaceOf::Marriage(link.since))?);
-            self.source_in(link.recorded)?;
-            link.ended.as_ref().map(|it| (it.how, it.date))
-        };
+        let (view, person) = (self.view, self.person);
+        let places = Places::of(view, self.units, person);
+        if let Some((facts, source)) =
+            marriage::extract(view, places, person, self.reading, self.today)?
+        {
+            self.values.extend(facts);
+            self.source(&source);
+            return Ok(());
+        }
+        let link = self.reading.marriage().filter(|it| !it.from_forms);
+        let link = link.ok_or(Refusal::NO_MARRIAGE)?;
+        self.spouse(link)?;
+        self.set("marriage_place", self.place(PlaceOf::Marriage(link.since))?);
+        self.source_in(link.recorded)?;
+        let end = link.ended.as_ref().map(|it| (it.how, it.date));
         self.set(
             "marriage_state",
             end.map_or("in_force", |it| it.0.label()).to_lowercase(),
@@ -426,6 +417,10 @@ impl Gatherer<'_> {
                 },
             );
             self.set("marriage_end_date", end.date);
+        } else {
+            let details = marriage::status_details(self.view, person, self.reading, self.today)?;
+            self.stated.added = details.iter().map(|(name, _)| *name).collect();
+            self.values.extend(details);
         }
         Ok(())
     }

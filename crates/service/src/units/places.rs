@@ -42,6 +42,12 @@ impl<'a> Places<'a> {
         self.words(of, country_name).map(|it| it.concat())
     }
 
+    /// As a document states the place of an event that the record's fields do not hold.
+    pub(crate) fn of_event(self, place: &Place, day: CalendarDate) -> String {
+        let named = NamedPlace::of(self.units, place, Some(day));
+        join(place, &named.recorded, country_name)
+    }
+
     /// As a residence statement has it, with the code of a foreign country.
     pub(crate) fn stated(self, field: PersonField) -> Result<String, ViewFault> {
         self.words(PlaceOf::Field(field), |code| code)

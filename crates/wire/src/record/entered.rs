@@ -1,12 +1,15 @@
 //! The entered family facts of a stored version.
 
-use banyan_domain::civil::{Entered, LaterSpouse, Listed, Remarriage, Words};
+use banyan_domain::civil::{Entered, LaterSpouse, Listed, Remarriage, UnlinkedEvent, Words};
 use banyan_domain::values::Fault;
-use banyan_domain::{FIELDS, PersonId, RelationshipRole, Text, VersionNumber};
+use banyan_domain::{FIELDS, LinkEnding, PersonId, RelationshipRole, Text, VersionNumber};
 
 use crate::gather::Gather;
-use crate::internal_v1::{StoredEntered, StoredListed, StoredRemarriage};
-use crate::person::{date_to_wire, person_data_to_wire, read_date, read_person_data};
+use crate::internal_v1::{StoredEntered, StoredListed, StoredRemarriage, StoredUnlinked};
+use crate::person::{
+    date_to_wire, person_data_to_wire, place_to_wire, read_date, read_person_data,
+    read_place_or_none,
+};
 
 pub(super) fn write(entered: &Entered) -> StoredEntered {
     let words = entered.words.as_ref();
@@ -26,6 +29,13 @@ pub(super) fn write(entered: &Entered) -> StoredEntered {
             named,
         }
     };
+    let unlinked = |event: &UnlinkedEvent| {
+        let (how, place) = match event {
+            UnlinkedEvent::Registered(place) => (0, place_to_wire(place)),
+            UnlinkedEvent::Ended(how) => (how.code(), None),
+        };
+        Box::new(StoredUnlinked { how, place })
+    };
     let fields = words.iter().flat_map(|it| &it.fields);
     let number = entered.household_number.as_ref();
     StoredEntered {
@@ -37,6 +47,7 @@ pub(super) fn write(entered: &Entered) -> StoredEntered {
         remarriages: entered.remarriages.iter().map(remarriage).collect(),
         household_number: number.map_or("", Text::as_str).to_owned(),
         is_derived: entered.is_derived,
+        unlinked: entered.unlinked.as_deref().map(unlinked),
     }
 }
 
@@ -81,6 +92,17 @@ pub(super) fn read(stored: &StoredEntered) -> Result<Box<Entered>, Vec<Fault>> {
             former: PersonId(it.former),
             later,
         });
+    }
+    if let Some(it) = &stored.unlinked {
+        let event = match gather.maybe_code("how", it.how, LinkEnding::from_code) {
+            Some(how) => UnlinkedEvent::Ended(how),
+            None => UnlinkedEvent::Registered(read_place_or_none(
+                &mut gather,
+                "place",
+                it.place.as_ref(),
+            )),
+        };
+        entered.unlinked = Some(Box::new(event));
     }
     gather.finish(Some(entered))
 }

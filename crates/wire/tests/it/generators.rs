@@ -311,6 +311,12 @@ fn entered(link: &Link, data: &PersonData) -> Box<Entered> {
         remarriages: later.map(|later| Remarriage { former, later }).into(),
         household_number: data.household.as_ref().and_then(|it| it.number().cloned()),
         is_derived: link.holds(),
+        unlinked: link.pin.map(|_| {
+            Box::new(match &link.ended {
+                Some(end) => banyan_domain::civil::UnlinkedEvent::Ended(end.how),
+                None => banyan_domain::civil::UnlinkedEvent::Registered(link.place.clone()),
+            })
+        }),
     })
 }
 

@@ -5,6 +5,8 @@
 use std::sync::Arc;
 
 use super::{link_eligibility, naming};
+use crate::civil::entered::UnlinkedEvent;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::law::Rule;
@@ -33,6 +35,16 @@ pub(crate) fn judged<'a>(
         abroad,
         day,
     }
+}
+
+/// What the command says that the person's own fields have no room for.
+pub(crate) fn details(work: &Work<'_>) -> Option<UnlinkedEvent> {
+    let details = match &work.envelope.command {
+        Command::NameForeigner(it) => UnlinkedEvent::Registered(it.place.clone()),
+        Command::EndNamedMarriage(it) => UnlinkedEvent::Ended(it.how),
+        _ => return None,
+    };
+    work.has(Feature::UnlinkedDetails).then_some(details)
 }
 
 fn subject(

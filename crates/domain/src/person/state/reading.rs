@@ -5,7 +5,7 @@
 
 pub(crate) mod certainty;
 pub(crate) mod guardianship;
-mod marriage;
+pub(crate) mod marriage;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -96,7 +96,7 @@ pub fn read(
     let other_stay = data.temporary_residence.take_if(|it| !covers(it, day));
     Ok(Reading {
         relatives: resolve_relatives(view, &mut record, is_newest)?,
-        marriage_end: marriage::end(view, stored)?,
+        marriage_end: marriage::end(view, stored, day)?,
         later_stay: other_stay.filter(|it| !it.is_over(day)),
         inferred: certainty::inferred(view, stored)?,
         record,
@@ -120,7 +120,7 @@ pub fn read_for_office(
     if guardianship::concerns(record) && Feature::GuardianshipLapses.is_on(view.features()?) {
         guardianship::lapse(view, record, day)?;
     }
-    marriage::end(view, record)
+    marriage::end(view, record, day)
 }
 
 /// The place of residence on a card issued on `day`: the permanent one, else the temporary one,

@@ -80,6 +80,9 @@ impl Family<'_> {
         &mut self,
         asked: &PersonData,
     ) -> Result<Result<(), Rejection>, ViewFault> {
+        if let Some(details) = crate::civil::rules::unregistered::details(self.work) {
+            self.after_mut(0).entered_mut().unlinked = Some(Box::new(details));
+        }
         match &self.work.envelope.command {
             Command::LinkPersons(it)
                 if it.bond == RelationshipKind::Marriage && self.given == 2 =>

@@ -1,11 +1,13 @@
 //! What the registry can state about a person's marriage.
 
+pub(crate) mod unlinked;
+
 use crate::engine::gates::Feature;
 use crate::indexes::Term;
 use crate::mistakes::revision::Standing;
 use crate::{
-    FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, Member, PersonVersion, Relation,
-    RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,
+    CalendarDate, FindingCode, LifeStatus, Link, LinkEnd, MaritalStatus, Member, PersonVersion,
+    Relation, RelationToHead, RelationshipRole, VersionNumber, View, ViewFault,
 };
 
 /// The most records that are checked for naming a person as their spouse. With more, the
@@ -22,8 +24,30 @@ pub(super) fn latest(person: &PersonVersion) -> Option<&Link> {
         .max_by_key(|it| (it.holds(), it.since))
 }
 
-/// The end that left the person unmarried, unless they have named another spouse since.
-pub(super) fn end(view: &dyn View, person: &PersonVersion) -> Result<Option<LinkEnd>, ViewFault> {
+/// The end that had left the person unmarried on `day`, if its kind is known.
+pub(super) fn end(
+    view: &dyn View,
+    person: &PersonVersion,
+    day: CalendarDate,
+) -> Result<Option<LinkEnd>, ViewFault> {
+    // Few records have such details, so most need no history.
+    let has_details = person.entered.iter().any(|it| it.unlinked.is_some())
+        || person.closed_records().next().is_some();
+    if has_details
+        && person.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed)
+        && let Some(end) = unlinked::unlinked_marriage(view, person, day)?.and_then(|it| it.end)
+    {
+        return Ok(end.how.map(|how| LinkEnd {
+            how,
+            date: end.date.into(),
+            recorded: end.recorded,
+        }));
+    }
+    end_of_link(view, person)
+}
+
+/// The end of the latest link, unless the person has named another spouse since.
+fn end_of_link(view: &dyn View, person: &PersonVersion) -> Result<Option<LinkEnd>, ViewFault> {
     let is_over =
         |it: &PersonVersion| it.data.marital_status == Some(MaritalStatus::DivorcedOrWidowed);
     let Some(end) = latest(person)
