@@ -29,7 +29,7 @@ impl Deltas {
         let mut cards = BTreeMap::<CardId, Card>::new();
         for &(before, after) in &versions {
             let census = Census::of(work.features, after.person);
-            // A merge or a parting can change a record's past and leave its present values as they are.
+            // A merge or a parting can change a record's past without its present values.
             let changes_past = |it| work.has(Feature::Timeline) && census.needs_history(it, after);
             if before.is_some_and(|it| it.is_indexed_like(after) && !changes_past(it)) {
                 continue;
