@@ -200,6 +200,10 @@ features! {
     AdoptionEndsCare: RELEASE_0_5, Migration;
     /// The links that a birth made follow a corrected date of birth.
     BirthDatesLinks: RELEASE_0_5, Migration;
+    /// The events of both merged records count from their dates, and the latest gives the value.
+    MergeKeepsDates: RELEASE_0_5, Migration;
+    /// A marriage or recognition without a link keeps its place, and a marriage how it ended.
+    UnlinkedDetails: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -320,6 +320,12 @@ fn entered(link: &Link, data: &PersonData) -> Box<Entered> {
         is_derived: link.holds(),
         assumed: some_fields(data),
         is_confirmation: link.pin.is_none(),
+        unlinked: link.pin.map(|_| {
+            Box::new(match &link.ended {
+                Some(end) => banyan_domain::civil::UnlinkedEvent::Ended(end.how),
+                None => banyan_domain::civil::UnlinkedEvent::Registered(link.place.clone()),
+            })
+        }),
     })
 }
 

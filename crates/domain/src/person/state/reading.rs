@@ -6,7 +6,7 @@
 pub(crate) mod authority;
 pub(crate) mod certainty;
 pub(crate) mod guardianship;
-mod marriage;
+pub(crate) mod marriage;
 mod requests;
 
 use std::collections::BTreeSet;
@@ -125,7 +125,7 @@ pub fn read(
     let other_stay = data.temporary_residence.take_if(|it| !covers(it, day));
     Ok(Reading {
         relatives: resolve_relatives(view, &mut record, is_newest)?,
-        marriage_end: marriage::end(view, stored)?,
+        marriage_end: marriage::end(view, stored, day)?,
         later_stay: other_stay.filter(|it| !it.is_over(day)),
         inferred: certainty::inferred(view, stored)?,
         former_representative,
@@ -153,7 +153,7 @@ pub fn read_for_office(
             authority::end(view, record, day)?;
         }
     }
-    marriage::end(view, record)
+    marriage::end(view, record, day)
 }
 
 /// The place of residence on a card issued on `day`: the permanent one, else the temporary one,
