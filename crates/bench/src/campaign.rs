@@ -94,7 +94,12 @@ fn allotment(person_id: u64) -> v1::Command {
             number: "QD-1".to_owned(),
             issued: None,
         }),
-        kind: Some(Kind::AllotPin(Box::new(v1::AllotPin { person_id }))),
+        // The crowded bucket is full of namesakes with one birth date.
+        kind: Some(Kind::AllotPin(Box::new(v1::AllotPin {
+            person_id,
+            distinct: true,
+            ..Default::default()
+        }))),
     }
 }
 

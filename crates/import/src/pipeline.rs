@@ -116,6 +116,8 @@ pub struct Progress {
     pub changed: u64,
     /// Of the rejected rows, those that an officer must decide on.
     pub ambiguous: u64,
+    /// Of the ambiguous rows, the new ones that may be of a person anywhere in the country.
+    pub queried: u64,
     /// The last settled row's line.
     pub line: u64,
     /// Everything up to this byte of the file is settled.

@@ -278,7 +278,8 @@ fn read_allot_pin(allot: &v1::AllotPin) -> Result<Command, Faults> {
         gather.missing("person_id");
     }
     let person = PersonId(allot.person_id);
-    gather.finish(Some(Command::AllotPin(AllotPin { person })))
+    let pin = gather.optional("pin", &allot.pin, Pin::parse);
+    gather.finish(Some(Command::AllotPin(AllotPin { person, pin })))
 }
 
 fn read_reestablish_pin(reestablish: &v1::ReestablishPin) -> Result<Command, Faults> {
@@ -416,6 +417,10 @@ fn kind_to_wire(command: &Command) -> Kind {
         })),
         Command::AllotPin(allot) => Kind::AllotPin(Box::new(v1::AllotPin {
             person_id: allot.person.get(),
+            pin: allot
+                .pin
+                .map_or_else(String::new, |it| it.as_str().to_owned()),
+            distinct: false,
         })),
         Command::ReestablishPin(reestablish) => {
             Kind::ReestablishPin(Box::new(v1::ReestablishPin {

@@ -71,6 +71,7 @@ pub fn report_to_wire(verdict: &RowVerdict) -> v1::RowReport {
         person_id: verdict.record.as_ref().map_or(0, |it| it.person.get()),
         outdated: verdict.outdated.iter().map(|it| (*it).to_owned()).collect(),
         change: None,
+        queried: matches!(verdict.class, RowClass::Ambiguous(RowDoubt::Namesake, _)),
     }
 }
 

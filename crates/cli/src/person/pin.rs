@@ -34,6 +34,14 @@ pub(crate) struct Allot {
     /// Record ID returned at registration, for example R4711
     #[arg(value_name = "RECORD")]
     record: String,
+    /// Enter the PIN that the citizen already holds instead of a new one; `-` reads it from
+    /// standard input
+    #[arg(long, value_name = "PIN")]
+    pin: Option<String>,
+    /// Assign a new PIN although the person may already be registered: you have checked that the
+    /// namesakes are other persons
+    #[arg(long, conflicts_with = "pin")]
+    distinct: bool,
     #[command(flatten)]
     filing: Filing,
 }
@@ -71,15 +79,20 @@ async fn allot(global: &Global, allot: &Allot) -> Result<Exit, Failure> {
         return Err(wrong_pin("record", rule));
     };
     let mut faults = Faults::default();
-    let command = allotment(&allot.filing.paper, person.get(), &mut faults);
+    let issued = allot.pin.as_deref().map(pin).transpose()?;
+    let asked = v1::AllotPin {
+        person_id: person.get(),
+        pin: issued.unwrap_or_default(),
+        distinct: allot.distinct,
+    };
+    let command = allotment(&allot.filing.paper, asked, &mut faults);
     write::check(&command, faults.0)?;
     write::submit(global, &allot.filing.write, command).await
 }
 
 /// A number for whoever has that record.
-fn allotment(paper: &Paper, person_id: u64, faults: &mut Faults) -> v1::Command {
-    let allotted = Kind::AllotPin(Box::new(v1::AllotPin { person_id }));
-    paper.carries(COLLECTION, allotted, faults)
+fn allotment(paper: &Paper, asked: v1::AllotPin, faults: &mut Faults) -> v1::Command {
+    paper.carries(COLLECTION, Kind::AllotPin(Box::new(asked)), faults)
 }
 
 async fn reestablish(global: &Global, reestablish: &Decision) -> Result<Exit, Failure> {

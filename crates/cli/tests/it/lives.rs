@@ -161,7 +161,11 @@ impl History<'_> {
             let contexts = Contexts::load(&readers::issued(self.desk).contexts).unwrap();
             Client::connect(contexts.context(who).unwrap()).unwrap()
         });
-        let command = command_to_wire(&envelope.head, &envelope.command);
+        let mut command = command_to_wire(&envelope.head, &envelope.command);
+        // The model does not search for namesakes.
+        if let Some(v1::command::Kind::AllotPin(allot)) = &mut command.kind {
+            allot.distinct = true;
+        }
         let submit = async |dry_run| {
             let options = SubmitOptions {
                 dry_run,

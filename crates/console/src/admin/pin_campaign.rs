@@ -100,6 +100,7 @@ async fn assign(
                 input.command(Kind::AllotPin(
                     v1::AllotPin {
                         person_id: it.person_id,
+                        ..Default::default()
                     }
                     .into(),
                 )),
@@ -119,6 +120,7 @@ async fn assign(
     let mut served = 0;
     for answer in batch.answers.into_iter().filter_map(|it| it.answer) {
         match answer {
+            Answer::Error(detail) if detail.known_code() == Some(Code::RowNeedsDecision) => {}
             Answer::Error(detail) => return Err(detail),
             Answer::Outcome(outcome) => match accepted(outcome) {
                 Err(detail)

@@ -35,8 +35,14 @@ with_reason! {
 }
 
 pub(super) fn allot_pin(_: &Page, input: &mut Input, _: &Subject) -> Draft {
-    let person_id = input.number("person");
-    (vec![], Kind::AllotPin(v1::AllotPin { person_id }.into()))
+    let issued = Field::digits("issued_pin", "job.issued_pin").sent_as(|_| "pin".to_owned());
+    let fields = vec![issued.optional(), Field::check("distinct", "job.distinct")];
+    let command = v1::AllotPin {
+        person_id: input.number("person"),
+        pin: input.digits("issued_pin"),
+        distinct: input.checked("distinct"),
+    };
+    (fields, Kind::AllotPin(command.into()))
 }
 
 pub(super) fn part(page: &Page, input: &mut Input, subject: &Subject) -> Draft {

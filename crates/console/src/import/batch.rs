@@ -112,7 +112,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     // The preview fixes the keys' timestamp for all batches and their retries.
     let made = Timestamp(input.get("made").parse().unwrap_or_else(|_| page.now_ms()));
     let id = import_id(&upload.hash, made);
-    let (verdicts, as_of) =
+    let (verdicts, queried, as_of) =
         submit(&page, &upload, (made, id), input.get("step") != "import").await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
@@ -123,7 +123,7 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
             (columns::controls(&page, &input, &header))
             (preview(&page, &upload, &verdicts))
         } @else {
-            (progress(&page, &input, (&upload, id), &verdicts))
+            (progress(&page, &input, (&upload, id), &verdicts, queried))
         }
     })
 }
@@ -134,7 +134,7 @@ async fn submit(
     Upload { rows, .. }: &Upload,
     (made, id): (Timestamp, ImportId),
     dry_run: bool,
-) -> Result<(Vec<Verdict>, Option<v1::AsOf>), ErrorDetail> {
+) -> Result<(Vec<Verdict>, u64, Option<v1::AsOf>), ErrorDetail> {
     let submission = |row: &Row| {
         let idempotency_key = IdempotencyKey::new(made, row.key_bits)
             .as_bytes()
@@ -161,7 +161,7 @@ async fn submit(
             })
             .await?;
     }
-    let mut answers = response.answers.into_iter();
+    let (mut answers, mut queried) = (response.answers.into_iter(), 0);
     let verdict = |row: &Row| {
         if let Err(faults) = &row.content {
             return Ok((
@@ -175,6 +175,7 @@ async fn submit(
         let (result, report) = match answers.next().and_then(|it| it.answer) {
             Some(Answer::Outcome(mut outcome)) => {
                 let report = outcome.row.take().unwrap_or_default();
+                queried += u64::from(report.queried);
                 (accepted(outcome), report)
             }
             Some(Answer::Error(detail)) => (Err(detail), Box::default()),
@@ -192,7 +193,7 @@ async fn submit(
         }
     };
     let verdicts: Result<_, _> = rows.iter().map(verdict).collect();
-    Ok((verdicts?, response.as_of))
+    Ok((verdicts?, queried, response.as_of))
 }
 
 fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {
@@ -320,7 +321,9 @@ fn progress(
     input: &Input,
     (upload, id): (&Upload, ImportId),
     verdicts: &[Verdict],
+    queried: u64,
 ) -> Markup {
+    let queried = u64::from(input.number::<u32>("queried")) + queried;
     let sum = |name: &str, status: Status| {
         u64::from(input.number::<u32>(name))
             + verdicts.iter().filter(|it| it.0 == status).count() as u64
@@ -363,6 +366,7 @@ fn progress(
         .grid { @for (_, label, count) in counts { .stat { strong { (page.number(count)) } span { (page.t(label)) } } } }
         @if !finished {
             (ui::hidden("done", &done.to_string()))
+            (ui::hidden("queried", &queried.to_string()))
             @for (name, _, count) in counts { (ui::hidden(name, &count.to_string())) }
             button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }
         } @else {
@@ -374,6 +378,7 @@ fn progress(
                     a.button.secondary href=(super::path(id)) { (page.t("import.open")) }
                 }
             }
+            @if queried > 0 { p { (page.tf("import.queried", &[&page.number(queried)])) } }
             @if rejected > 0 { p.muted { (page.t("import.rejects_hint")) } }
         }
         template {

@@ -204,6 +204,8 @@ pub struct EndLink {
 pub struct AllotPin {
     /// To whom.
     pub person: PersonId,
+    /// The PIN that the person already holds, instead of a new one.
+    pub pin: Option<Pin>,
 }
 
 /// Gives a person a new number because the old one says what is not so any more: after a lawful change of sex or birth year, or after an error of entry. The old
@@ -560,6 +562,7 @@ impl Command {
                 FeatureLevel::RELEASE_0_3
             }
             Self::BirthWithPin(..) => Feature::BirthWithPin.level(),
+            Self::AllotPin(it) if it.pin.is_some() => Feature::IssuedPinLater.level(),
             _ => self.name().metadata().level,
         }
     }

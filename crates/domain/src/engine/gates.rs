@@ -184,6 +184,8 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// A record without a PIN can take the one that its person already holds.
+    IssuedPinLater: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

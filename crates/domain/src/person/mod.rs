@@ -14,8 +14,8 @@ pub(crate) mod valid_time;
 pub(crate) mod version;
 
 pub use readers::lists::{
-    Classifier, GENERATED_HOUSEHOLD, Namesakes, RIVALS_MAX, RowClass, RowContext, RowDoubt, RowKey,
-    RowTerms, RowVerdict, correction_key,
+    Classifier, Description, GENERATED_HOUSEHOLD, Namesakes, PossibleMatch, RIVALS_MAX, RowClass,
+    RowContext, RowDoubt, RowKey, RowTerms, RowVerdict, correction_key,
 };
 pub use state::past::Past;
 pub use state::reading::certainty::{Certainty, Inference, inferred};

@@ -28,6 +28,7 @@ mod moves;
 mod name_index;
 mod namesakes;
 mod national_merger;
+mod one_pin;
 mod outbox;
 mod parsers;
 mod paths;

@@ -38,6 +38,15 @@ impl RowContext for &Counting {
         })
     }
 
+    fn find(
+        &self,
+        _: &PersonName,
+        _: BirthDate,
+        _: usize,
+    ) -> Result<(Vec<PersonVersion>, bool), ViewFault> {
+        Ok((Vec::new(), false))
+    }
+
     fn may_read(&self, _: &PersonVersion) -> Result<bool, ViewFault> {
         self.records.set(self.records.get() + 1);
         Ok(true)

@@ -182,6 +182,7 @@ impl Plan {
             7..=9 => self.links(view, target, persons),
             11..=15 => self.residence(view, target, persons),
             16 => Command::AllotPin(AllotPin {
+                pin: None,
                 person: known.map_or(PersonId(0), |known| known.person),
             }),
             17 | 18 => self.duplicate(view),

@@ -63,7 +63,7 @@ fn an_allotment_looks_up_what_was_foreseen_from_its_record() {
     let mut view = MemoryView::new();
     view.absorb(apply(&view, &context(1, 0), &waits).unwrap().mutations);
     let person = PersonId(1);
-    let allot = envelope(2, 7, Command::AllotPin(AllotPin { person }));
+    let allot = envelope(2, 7, Command::AllotPin(AllotPin { person, pin: None }));
     let [foreseen, made] = foreseen_and_made(&view, &allot);
     assert_eq!(foreseen, made);
 }

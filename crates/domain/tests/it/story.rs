@@ -380,7 +380,7 @@ impl Registry {
                 }))
             }
             CommandName::AllotPin => match self.whose(given) {
-                PersonRef::Record(person) => Command::AllotPin(AllotPin { person }),
+                PersonRef::Record(person) => Command::AllotPin(AllotPin { person, pin: None }),
                 PersonRef::Pin(_) => panic!("a number is allotted to a record"),
             },
             CommandName::CorrectPerson | CommandName::ChangePerson => {

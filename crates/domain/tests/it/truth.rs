@@ -196,6 +196,7 @@ fn an_event_holds_from_its_day_on_and_a_correction_all_along() {
     })));
     let husband = life.form(husband(), None);
     life.happens(Command::AllotPin(AllotPin {
+        pin: None,
         person: PersonId(1),
     }));
     let wife = life.0.record(1).pin.unwrap();

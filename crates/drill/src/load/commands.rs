@@ -217,7 +217,10 @@ pub fn allotment(person_id: u64, seed: u64, index: u64) -> v1::Command {
             number: format!("CS-{seed:x}-{index:08}"),
             issued: None,
         }),
-        kind: Some(Kind::AllotPin(Box::new(v1::AllotPin { person_id }))),
+        kind: Some(Kind::AllotPin(Box::new(v1::AllotPin {
+            person_id,
+            ..Default::default()
+        }))),
     }
 }
 

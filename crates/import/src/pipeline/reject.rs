@@ -39,6 +39,7 @@ pub(super) fn settle_outcome(
         Some(v1::RowClass::Ambiguous) => progress.ambiguous += 1,
         Some(v1::RowClass::New | v1::RowClass::Unspecified) | None => {}
     }
+    progress.queried += u64::from(outcome.row.as_ref().is_some_and(|it| it.queried));
     match &outcome.result {
         Some(v1::outcome::Result::Accepted(accepted))
             if accepted

@@ -23,7 +23,10 @@ fn without_number(number: u64) -> Command {
 
 fn allotment(person_id: u64) -> Command {
     let document = (DocumentKind::AuthorityDecision, "05/KH".to_owned());
-    let kind = Kind::AllotPin(Box::new(AllotPin { person_id }));
+    let kind = Kind::AllotPin(Box::new(AllotPin {
+        person_id,
+        ..Default::default()
+    }));
     people::undated("CA-40", LegalBasis::Collection, document, kind)
 }
 

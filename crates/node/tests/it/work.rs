@@ -50,7 +50,13 @@ fn a_long_queue_lists_each_item_of_the_area_once_while_it_is_worked_off() {
             request.cursor = page.cursor;
             let person_id = *listed.last().unwrap();
             let mut allot = people::register(300 + done, NGHE_AN);
-            allot.kind = Some(Kind::AllotPin(AllotPin { person_id }.into()));
+            allot.kind = Some(Kind::AllotPin(
+                AllotPin {
+                    person_id,
+                    ..Default::default()
+                }
+                .into(),
+            ));
             centre
                 .submit(people::submission(300 + done, allot))
                 .await

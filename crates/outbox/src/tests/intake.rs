@@ -68,7 +68,10 @@ fn other_commands_and_roles_are_refused() {
     by_centre.actor.role = Role::Centre;
     assert_eq!(refusal(world.enqueue(by_centre)), Refusal::Role);
     let mut command = form(1, "40");
-    command.kind = Some(Kind::AllotPin(Box::new(v1::AllotPin { person_id: 1 })));
+    command.kind = Some(Kind::AllotPin(Box::new(v1::AllotPin {
+        person_id: 1,
+        ..Default::default()
+    })));
     let allotment = request(1, "40", &command);
     assert_eq!(refusal(world.enqueue(allotment)), Refusal::Kind);
 }

@@ -6,6 +6,7 @@ mod encoded;
 pub(crate) mod find;
 pub(crate) mod lists;
 pub(crate) mod lookup;
+pub(crate) mod new_pins;
 pub(crate) mod reading;
 mod reference;
 pub(crate) mod scan;

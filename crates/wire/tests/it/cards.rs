@@ -129,7 +129,10 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
 
 #[test]
 fn a_command_of_the_first_level_cannot_use_the_new_legal_basis() {
-    let allot = command(Kind::AllotPin(Box::new(v1::AllotPin { person_id: 1 })));
+    let allot = command(Kind::AllotPin(Box::new(v1::AllotPin {
+        person_id: 1,
+        ..Default::default()
+    })));
     assert_eq!(
         command_from_wire(&allot).unwrap_err()[0].field,
         "legal_basis"

@@ -438,9 +438,10 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
                 death,
             }))
         }),
-        (1_u64..).prop_map(|person| {
+        (1_u64.., proptest::option::of(pin())).prop_map(|(person, pin)| {
             Command::AllotPin(AllotPin {
                 person: PersonId(person),
+                pin,
             })
         }),
         birth.prop_map(|birth| {

@@ -53,6 +53,9 @@ pub(crate) struct Classes {
     pub(crate) changed: u64,
     pub(crate) stale: u64,
     pub(crate) ambiguous: u64,
+    /// Of the ambiguous rows, the new ones that may be of a person anywhere in the country.
+    #[serde(default)]
+    pub(crate) queried: u64,
 }
 
 impl Classes {
@@ -64,6 +67,7 @@ impl Classes {
             changed: self.changed + progress.changed,
             stale: self.stale + progress.stale,
             ambiguous: self.ambiguous + progress.ambiguous,
+            queried: self.queried + progress.queried,
         }
     }
 }
@@ -74,7 +78,15 @@ impl std::fmt::Display for Classes {
             f,
             "{} new, {} the same, {} older than their record, {} changed, {} in doubt",
             self.new, self.same, self.stale, self.changed, self.ambiguous
-        )
+        )?;
+        if self.queried > 0 {
+            let (queried, unknown) = (self.queried, self.new + self.queried);
+            write!(
+                f,
+                "; {queried} of {unknown} new rows queried for a namesake"
+            )?;
+        }
+        Ok(())
     }
 }
 

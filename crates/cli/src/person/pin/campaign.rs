@@ -51,6 +51,8 @@ pub(crate) struct Shape {
     ready: u64,
     allotted: u64,
     refused: u64,
+    /// Of the refused, those who may already be registered. A dry run does not look for them.
+    queried: u64,
     /// How many cannot have one yet, by the item of the record that stands in the way.
     waiting: BTreeMap<String, u64>,
     seconds: f64,
@@ -125,7 +127,11 @@ impl Waiting {
 
 pub(crate) async fn run(global: &Global, campaign: &Campaign) -> Result<Exit, Failure> {
     let mut faults = Faults::default();
-    let command = allotment(&campaign.paper, 1, &mut faults);
+    let sample = v1::AllotPin {
+        person_id: 1,
+        ..Default::default()
+    };
+    let command = allotment(&campaign.paper, sample, &mut faults);
     super::write::check(&command, faults.0)?;
     let session = Session::open(global, Usual::Nobody)?;
     let shape = if campaign.dry_run {
@@ -216,6 +222,7 @@ impl<'a> Run<'a> {
                 content: Ok(v1::Command {
                     kind: Some(v1::command::Kind::AllotPin(Box::new(v1::AllotPin {
                         person_id: *person_id,
+                        ..Default::default()
                     }))),
                     ..command.clone()
                 }),
@@ -262,6 +269,7 @@ impl Shape {
             return;
         }
         self.refused += 1;
+        self.queried += u64::from(reject.code == Code::RowNeedsDecision.label());
         if self.refusals.len() < REFUSED_LISTED_MAX {
             self.refusals.push(Refusal {
                 record: reject.form.clone(),
@@ -290,6 +298,13 @@ fn words(shape: &Shape) -> String {
     let more = shape.refused.saturating_sub(shape.refusals.len() as u64);
     if more > 0 && !shape.dry_run {
         text.push_str(&format!("\n  and {more} more"));
+    }
+    if shape.queried > 0 {
+        text.push_str(&format!(
+            "\n{} may already be registered: decide on each with `banyan pin allot --pin` or \
+             `--distinct`; `banyan person scan --due` lists them",
+            shape.queried
+        ));
     }
     for (field, persons) in &shape.waiting {
         text.push_str(&format!(

@@ -90,7 +90,7 @@ pub fn prefetch_keys(
         Command::BirthWithPin(register, _) => {
             registration(envelope, &birth::record(register), &mut each);
         }
-        Command::AllotPin(_) => {
+        Command::AllotPin(command) if command.pin.is_none() => {
             if let Some(PersonVersion { data, .. }) = record {
                 let place = &data.birth_registration_place;
                 // No form can have named a PIN before it was drawn.

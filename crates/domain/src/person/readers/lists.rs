@@ -11,6 +11,7 @@ mod age;
 mod content;
 mod likeness;
 mod namesakes;
+mod nation;
 mod overlay;
 
 use std::cell::{Cell, RefCell};
@@ -22,12 +23,13 @@ use crate::engine::gates::Feature;
 use crate::person::timeline::Item;
 use crate::values::codes::coded;
 use crate::{
-    AreaCode, BirthDate, CalendarDate, CommandHead, CorrectPerson, Envelope, ImportId, PersonData,
-    PersonField, PersonId, PersonName, PersonVersion, Reason, RegisterPerson, UnitsOn,
+    AllotPin, AreaCode, BirthDate, CalendarDate, CommandHead, CorrectPerson, Envelope, ImportId,
+    PersonData, PersonField, PersonId, PersonName, PersonVersion, Reason, RegisterPerson, UnitsOn,
     VersionNumber, View, ViewFault, WardCode,
 };
 use namesakes::Bearers;
 pub use namesakes::Namesakes;
+pub use nation::{Description, PossibleMatch};
 use overlay::Overlay;
 
 /// Starts the number that the reader gives to a household which has none.
@@ -130,6 +132,16 @@ pub enum RowDoubt {
          date, or confirm with --distinct that this is a new person"
     )]
     TooManyCandidates,
+    #[error(
+        "may be of a person who is already registered, here or elsewhere: give the citizen's PIN, \
+         or confirm with --distinct that this is somebody else"
+    )]
+    Namesake,
+    #[error(
+        "may be that of a registered person who has no PIN: enter it with `banyan pin allot --pin`, \
+         or confirm with --distinct that this is somebody else"
+    )]
+    UnclaimedPin,
 }
 
 /// The class of a row.
@@ -162,6 +174,8 @@ pub struct RowVerdict {
     pub is_replay: bool,
     /// The correction that enters the row's new values, unless this run has already entered them.
     pub correction: Option<CorrectPerson>,
+    /// The command that enters the row's PIN, unless this run has already entered it.
+    pub allotment: Option<AllotPin>,
     /// The fields with new values.
     pub changed: Vec<&'static str>,
     /// The fields whose values are skipped as out of date.
@@ -177,6 +191,7 @@ impl RowVerdict {
             stranger: None,
             is_replay: false,
             correction: None,
+            allotment: None,
             changed: Vec::new(),
             outdated: Vec::new(),
         }
@@ -203,6 +218,18 @@ pub trait RowContext {
         limit: usize,
     ) -> Result<Namesakes, ViewFault>;
 
+    /// Up to `limit` open records in the whole country with exactly this name and birth date, and
+    /// whether there are more.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    fn find(
+        &self,
+        name: &PersonName,
+        born: BirthDate,
+        limit: usize,
+    ) -> Result<(Vec<PersonVersion>, bool), ViewFault>;
+
     /// Whether the caller may read all of a record that says this.
     ///
     /// # Errors
@@ -218,6 +245,8 @@ pub struct Classifier<'a, C> {
     today: CalendarDate,
     /// Below feature level 2, no index leads from a row's content to a record.
     has_indexes: bool,
+    /// A record without a PIN can take a row's.
+    takes_pins: bool,
     /// The codes that each ward's land has had.
     former_wards: RefCell<BTreeMap<AreaCode, Vec<WardCode>>>,
     bearers: RefCell<Bearers>,
@@ -308,12 +337,14 @@ impl<'a, C: RowContext> Classifier<'a, C> {
     /// # Errors
     /// The state cannot be read.
     pub fn new(view: &'a dyn View, context: C, today: CalendarDate) -> Result<Self, ViewFault> {
+        let features = view.features()?;
         Ok(Self {
             view,
             context,
             units: view.units()?.on(today),
             today,
-            has_indexes: Feature::TermIndex.is_on(view.features()?),
+            has_indexes: Feature::TermIndex.is_on(features),
+            takes_pins: Feature::IssuedPinLater.is_on(features),
             former_wards: RefCell::default(),
             bearers: RefCell::default(),
         })
@@ -432,8 +463,11 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         };
         let is_released = record.is_undone() && record.newest.revision.releases_pin;
         let is_update = row.terms.update.is_some();
+        // The record had no PIN before this run if the run has entered the row's.
         let is_replaced = record.newest.merged_into().is_some()
-            || key == RowKey::Pin && record.newest.pin.as_ref() != row.form.number.issued();
+            || key == RowKey::Pin
+                && (record.newest.pin.as_ref())
+                    .is_some_and(|it| Some(it) != row.form.number.issued());
         let doubt = if is_released && !is_update {
             return self.by_content(row);
         } else if record.newest.is_voided() {
@@ -467,7 +501,9 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         if !record.is_readable {
             return Ok(record.verdict(RowClass::Stale, key));
         }
-        let (data, changed, mut outdated) = self.merge(row, &record);
+        let (data, mut changed, mut outdated) = self.merge(row, &record);
+        let new_pin = (row.form.number.issued()).filter(|_| record.newest.pin.is_none());
+        changed.extend(new_pin.map(|_| "pin"));
         if record.newest.is_closed() {
             return Ok(match changed.is_empty() {
                 true => record.verdict(RowClass::Stale, key),
@@ -487,6 +523,13 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         let correction = self
             .correction(row, &record, &data)
             .filter(|_| doubt.is_none());
+        let entered = record.latest.as_ref().and_then(|it| it.pin.as_ref());
+        let allotment = new_pin
+            .filter(|it| doubt.is_none() && entered != Some(*it))
+            .map(|it| AllotPin {
+                person: record.newest.person,
+                pin: Some(*it),
+            });
         let class = match doubt {
             Some((doubt, field)) => RowClass::Ambiguous(doubt, field),
             None if !changed.is_empty() => RowClass::Changed(Arc::new(data)),
@@ -495,6 +538,7 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         };
         Ok(RowVerdict {
             correction,
+            allotment,
             changed,
             outdated,
             ..record.verdict(class, key)

@@ -205,7 +205,7 @@ pub(crate) fn due(units: UnitsOn<'_>, before: &PersonVersion, after: &PersonData
     overtaken.map(finding).collect()
 }
 
-/// The finding of a first version whose PIN was issued with a wrong year or sex.
+/// The finding of a version that enters a PIN which was issued with a wrong year or sex.
 pub(crate) fn misissued(work: &Work<'_>, first: &PersonVersion) -> Option<Finding> {
     (work.confirms_pin() && !first.is_test() && contradicts(work.units, first))
         .then(|| Finding::new(FindingCode::PinReestablishmentDue, PIN))

@@ -41,7 +41,8 @@ fn made_due_by_others(
         if let Err(rejection) = crate::sharing::rules::two_officers::may_follow(
             work,
             &later.provenance.actor.principal,
-        )? && !findings::due(work.units, &before, &later.data).is_empty()
+        )? && (before.pin.is_none()
+            || !findings::due(work.units, &before, &later.data).is_empty())
         {
             return Ok(Err(rejection));
         }

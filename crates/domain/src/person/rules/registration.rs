@@ -14,6 +14,7 @@ use crate::law::policy::Resource;
 use crate::person::pin::{Contradiction, Pin};
 use crate::person::record::{Death, Finding, PersonData};
 use crate::person::version::PersonVersion;
+use crate::values::ids::PersonId;
 
 pub(crate) fn decide(work: &Work<'_>, command: &RegisterPerson) -> Decided {
     let data = &command.data;
@@ -93,11 +94,8 @@ pub(crate) fn first(
     version.findings.extend(findings::misissued(work, &version));
     let person = version.person;
     let mut mutations = Vec::with_capacity(32);
-    match pin {
-        // The PIN is already counted as issued.
-        Some(pin) if returns => mutations.push(Mutation::BindPin { pin, person }),
-        Some(pin) => allotment::bind(work.view, pin, person, &mut mutations)?,
-        None => {}
+    if let Some(pin) = pin {
+        bind(work, pin, person, returns, &mut mutations)?;
     }
     mutations.push(Mutation::BindForm {
         form: work.document_key(&version)?,
@@ -106,8 +104,23 @@ pub(crate) fn first(
     Ok(Ok((version, mutations)))
 }
 
+/// Gives a PIN to a record. One that a voided record has released is already counted as issued.
+pub(super) fn bind(
+    work: &Work<'_>,
+    pin: Pin,
+    person: PersonId,
+    is_released: bool,
+    mutations: &mut Vec<Mutation>,
+) -> Result<(), ViewFault> {
+    if is_released {
+        mutations.push(Mutation::BindPin { pin, person });
+        return Ok(());
+    }
+    allotment::bind(work.view, pin, person, mutations)
+}
+
 /// Checks an issued PIN, and returns whether it comes from the person's voided record.
-fn check(
+pub(super) fn check(
     work: &Work<'_>,
     pin: &Pin,
     data: &PersonData,

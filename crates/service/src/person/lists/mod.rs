@@ -10,7 +10,7 @@ use std::time::Duration;
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::person::RowTerms;
 use banyan_domain::{
-    Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp, ViewFault,
+    Actor, CalendarDate, Command, Envelope, ImportId, PersonId, Rejection, Timestamp, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -46,6 +46,17 @@ struct Planned {
     row: Open,
     envelope: Authorised<Envelope>,
     report: Box<v1::RowReport>,
+}
+
+impl Planned {
+    /// Whether the command enters only the row's PIN, and its other new values need another round.
+    fn leaves_values(&self) -> bool {
+        let differs = |it: &v1::RecordEffect| {
+            (it.before.iter().zip(&it.after)).any(|(old, new)| old.data != new.data)
+        };
+        matches!(self.envelope.get().command, Command::AllotPin(_))
+            && self.report.change.iter().any(differs)
+    }
 }
 
 struct Run<'a> {
@@ -190,15 +201,17 @@ impl Run<'_> {
             }
             drop(view);
             let (envelopes, planned): (Vec<_>, Vec<_>) = (planned.into_iter())
-                .map(|it| (it.envelope, (it.row, it.report)))
+                .map(|it| {
+                    let is_partial = it.leaves_values();
+                    (it.envelope, (it.row, it.report, is_partial))
+                })
                 .unzip();
             let outcomes = propose(service, context, envelopes).await?;
             // The commands have taken effect, so a failure here must not hide their outcomes.
             let _ = record_duplicates(service, context, &outcomes).await;
-            for (outcome, (row, report)) in outcomes.iter().zip(planned) {
-                if matches!(outcome.result, Err(Rejection::VersionConflict { .. }))
-                    && round < ROUNDS_MAX
-                {
+            for (outcome, (row, report, is_partial)) in outcomes.iter().zip(planned) {
+                let is_conflict = matches!(outcome.result, Err(Rejection::VersionConflict { .. }));
+                if (is_conflict || is_partial && outcome.result.is_ok()) && round < ROUNDS_MAX {
                     rows.push(row);
                     continue;
                 }

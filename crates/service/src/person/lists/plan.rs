@@ -1,13 +1,11 @@
 //! Turns the verdict on a row into an answer or a command.
 
-use std::sync::Arc;
-
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::person::{
     Classifier, Namesakes, RowClass, RowContext, RowTerms, correction_key,
 };
 use banyan_domain::{
-    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonData, PersonId, PersonName,
+    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonId, PersonName,
     PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::{NameQuery, ReadView};
@@ -42,11 +40,26 @@ pub struct Planner<'a> {
 }
 
 #[derive(Clone, Copy)]
-struct Caller<'a> {
+pub(crate) struct Caller<'a> {
     view: &'a ReadView,
     units: UnitsOn<'a>,
     actor: &'a Actor,
     today: CalendarDate,
+}
+
+impl<'a> Caller<'a> {
+    pub(crate) fn new(
+        view: &'a ReadView,
+        actor: &'a Actor,
+        today: CalendarDate,
+    ) -> Result<Self, ViewFault> {
+        Ok(Self {
+            view,
+            units: view.units()?.on(today),
+            actor,
+            today,
+        })
+    }
 }
 
 impl RowContext for Caller<'_> {
@@ -69,6 +82,16 @@ impl RowContext for Caller<'_> {
             persons,
             is_partial,
         })
+    }
+
+    fn find(
+        &self,
+        name: &PersonName,
+        born: BirthDate,
+        limit: usize,
+    ) -> Result<(Vec<PersonVersion>, bool), ViewFault> {
+        let found = self.view.find(name, born, limit)?;
+        Ok((found.persons, found.more))
     }
 
     fn may_read(&self, version: &PersonVersion) -> Result<bool, ViewFault> {
@@ -104,14 +127,10 @@ fn present(record: Option<&PersonVersion>) -> outcome::Result {
     }))
 }
 
-fn change(before: &PersonVersion, data: Arc<PersonData>) -> v1::RecordEffect {
-    let after = PersonVersion {
-        data,
-        ..before.clone()
-    };
+fn change(before: &PersonVersion, after: &PersonVersion) -> v1::RecordEffect {
     v1::RecordEffect {
         before: Some(with_fields(before, Fields::All)),
-        after: Some(with_fields(&after, Fields::All)),
+        after: Some(with_fields(after, Fields::All)),
         ..Default::default()
     }
 }
@@ -126,12 +145,7 @@ impl<'a> Planner<'a> {
         actor: &'a Actor,
         today: CalendarDate,
     ) -> Result<Self, ViewFault> {
-        let caller = Caller {
-            view,
-            units: view.units()?.on(today),
-            actor,
-            today,
-        };
+        let caller = Caller::new(view, actor, today)?;
         Ok(Self {
             classifier: Classifier::new(view, caller, today)?,
             caller,
@@ -156,9 +170,26 @@ impl<'a> Planner<'a> {
         }
         let refusal = match (verdict.record.as_ref(), verdict.class.clone()) {
             (Some(record), RowClass::Changed(data)) if terms.update.is_some() => {
-                report.change = Some(change(record, data));
+                let issued = sent
+                    .command
+                    .registration()
+                    .and_then(|it| it.number.issued());
+                let after = PersonVersion {
+                    data,
+                    pin: record.pin.or(issued.copied()),
+                    ..record.clone()
+                };
+                report.change = Some(change(record, &after));
+                if let Some(allotment) = verdict.allotment {
+                    let envelope = Envelope {
+                        key: correction_key(sent.key, VersionNumber(0)),
+                        command: Command::AllotPin(allotment),
+                        ..sent.clone()
+                    };
+                    return Ok(self.submit(envelope, report));
+                }
                 let Some(correction) = verdict.correction else {
-                    return Ok(outcome(present(Some(record)), report));
+                    return Ok(outcome(present(Some(&after)), report));
                 };
                 let envelope = Envelope {
                     key: correction_key(sent.key, correction.expected_version),

@@ -77,6 +77,7 @@ pub(crate) fn subjects(
             whose.push(PersonRef::Pin(it.other))
         }
         Command::Duplicate(it) => whose.push(it.other),
+        Command::AllotPin(it) => whose.extend(it.pin.map(PersonRef::Pin)),
         Command::RegisterHousehold(_) | Command::RequestMove(_) => {
             whose.extend(command.others().copied().map(PersonRef::Pin));
         }
@@ -115,6 +116,9 @@ fn named(view: &ReadView, command: &Command) -> Result<Vec<PersonId>, ViewFault>
     let mut relatives: Vec<&RelatedPerson> = Vec::new();
     if let Command::BirthWithPin(_, pin) = command {
         whose.push(PersonRef::Pin(*pin));
+    }
+    if let Command::AllotPin(it) = command {
+        whose.extend(it.pin.map(PersonRef::Pin));
     }
     if let Some(it) = command.birth() {
         relatives.extend(

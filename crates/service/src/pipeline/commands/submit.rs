@@ -30,7 +30,7 @@ use crate::cards::{
 };
 use crate::cluster::time::require_confirmed;
 use crate::cluster::upgrade::{check_enabled, require_level};
-use crate::person::lists;
+use crate::person::{lists, new_pins};
 use crate::pipeline::access_log::Access;
 use crate::pipeline::errors;
 use crate::pipeline::long_work::Size;
@@ -53,6 +53,10 @@ pub(crate) async fn submit(
         salt,
         None,
     )?;
+    let (mut alone, requests) = ([Ok(prepared)], std::slice::from_ref(request));
+    Box::pin(new_pins::query(service, context, &mut alone, requests)).await?;
+    let [prepared] = alone;
+    let prepared = prepared?;
     require_acceptable(service, prepared.envelope.get()).await?;
     if prepared.dry_run {
         let view = service.view()?;
@@ -116,7 +120,14 @@ pub(crate) async fn submit_batch(
         Vec::from_iter(prepared)
     };
     let size = Size::Records(submissions.len());
-    let prepared = service.compute(&actor, size, parse).await;
+    let mut prepared = service.compute(&actor, size, parse).await;
+    Box::pin(new_pins::query(
+        service,
+        context,
+        &mut prepared,
+        submissions,
+    ))
+    .await?;
     for (prepared, submission) in prepared.into_iter().zip(submissions) {
         let text = match &prepared {
             Ok(it) => require_acceptable(service, it.envelope.get()).await,
@@ -622,7 +633,8 @@ fn allots(command: &Command) -> bool {
         Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
             register.number == Numbering::Now
         }
-        Command::RegisterBirth(_) | Command::AllotPin(_) | Command::ReestablishPin(_) => true,
+        Command::AllotPin(allot) => allot.pin.is_none(),
+        Command::RegisterBirth(_) | Command::ReestablishPin(_) => true,
         _ => false,
     }
 }

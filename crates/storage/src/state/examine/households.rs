@@ -1,7 +1,8 @@
 //! Households held against the records of their members.
 
 use banyan_domain::{
-    Counters, HouseholdVersion, Member, PersonVersion, Relation, Residence, View as _, ViewFault,
+    Counters, HouseholdVersion, Member, PersonVersion, Relation, Residence, VersionNumber,
+    View as _, ViewFault,
 };
 
 use super::expected::{self, Entry};
@@ -136,11 +137,23 @@ impl<S: Records> StateView<S> {
             .filter(|_| old.is_voided() && old.revision.releases_pin)
             && let Some(holder) = self.person_by_pin(&pin)?
             && let Some(holder) = self.version(holder)?
-            && holder.all_records().any(|it| it > old.person)
+            && self.may_follow(&holder, old)?
         {
             entries.retain(|it| it.key != schema::pin_key(&pin));
         }
         Ok(entries)
+    }
+
+    /// Whether `holder` can have taken the PIN that `old` released: one of its records is newer, or
+    /// was registered without a PIN.
+    fn may_follow(&self, holder: &PersonVersion, old: &PersonVersion) -> Result<bool, ViewFault> {
+        for record in holder.all_records().filter(|it| *it != old.person) {
+            let first = self.version_at(record, VersionNumber(1))?;
+            if record > old.person || first.is_some_and(|it| it.pin.is_none()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// All entries that lead to a person, with those that the record alone does not tell of: that of a household without a head, which is listed under its first member,

@@ -50,7 +50,7 @@ impl Workload {
     pub(super) fn allotment(&mut self) -> Envelope {
         let persons = self.model.counters().unwrap().next_person;
         let person = PersonId(self.rng.random_range(1..=persons));
-        let command = Command::AllotPin(AllotPin { person });
+        let command = Command::AllotPin(AllotPin { person, pin: None });
         let paper = DocumentKind::AuthorityDecision;
         self.seal(LegalBasis::Collection, paper, command)
     }

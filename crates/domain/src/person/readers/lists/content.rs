@@ -109,15 +109,41 @@ fn has_other_parents(stored: &PersonData, row: &PersonData) -> bool {
         .any(is_other_relative)
 }
 
+/// The row without the relatives' PINs that a record lacks. A list that brings a person's PIN also
+/// brings those of their family, which are no difference between the two.
+fn without_new_pins(row: &PersonData, stored: &PersonData) -> PersonData {
+    let strip = |new: Option<&RelatedPerson>, old: Option<&RelatedPerson>| {
+        new.map(|new| RelatedPerson {
+            pin: new.pin.filter(|_| old.is_none_or(|it| it.pin.is_some())),
+            ..new.clone()
+        })
+    };
+    let household = row.household.as_ref().and_then(|it| {
+        let (number, text) = (it.number().cloned(), it.relation_text().cloned());
+        let named = strip(it.head(), head(stored));
+        Household::new(number, it.relation(), text, named, it.members().to_vec()).ok()
+    });
+    PersonData {
+        father: strip(row.father.as_ref(), stored.father.as_ref()),
+        mother: strip(row.mother.as_ref(), stored.mother.as_ref()),
+        household,
+        ..row.clone()
+    }
+}
+
 impl<C: RowContext> Classifier<'_, C> {
     pub(super) fn by_content(&self, row: &Row<'_>) -> Result<RowVerdict, ViewFault> {
         let data = &*row.form.data;
         let has_pin = row.form.number.issued().is_some();
         // A form with its own number and PIN is registered, and flagged if it may be a duplicate.
-        if has_pin && !row.is_numbered_by_position {
+        // In an update, it can only be of a record that waits for that PIN.
+        let is_identified = has_pin && !row.is_numbered_by_position;
+        if is_identified && (row.terms.update.is_none() || !self.takes_pins) {
             return self.new_person(row, false);
         }
-        let holders = self.records(row, self.form_holders(row, &row.sent.head)?)?;
+        let is_eligible = |it: &Record| !is_identified || self.may_take_pin(row, it);
+        let mut holders = self.records(row, self.form_holders(row, &row.sent.head)?)?;
+        holders.retain(is_eligible);
         let is_taken = holders.iter().any(|it| !it.newest.is_voided());
         let mut hints = Vec::new();
         // Twins may have swapped their numbers, so the given name must agree.
@@ -156,20 +182,34 @@ impl<C: RowContext> Classifier<'_, C> {
                 if is_repeat || record.is_from_row(row) {
                     return self.compare(row, record, RowKey::Content);
                 }
-            } else if !record.is_undone() {
+            } else if !record.is_undone() && is_eligible(&record) {
                 records.push(record);
             }
         }
-        match self.choose(row, records)? {
+        if let Some(verdict) = self.choose(row, records)? {
+            return Ok(verdict);
+        }
+        match self.query_row(row)? {
             Some(verdict) => Ok(verdict),
             None => self.new_person(row, is_taken),
         }
+    }
+
+    /// Whether a record could take the row's PIN, if the row is its person's.
+    fn may_take_pin(&self, row: &Row<'_>, record: &Record) -> bool {
+        self.takes_pins
+            && !row.terms.is_distinct
+            && record.is_readable
+            && record.newest.pin.is_none()
+            && !record.newest.is_closed()
     }
 
     /// A record that fits must also pass `Bearer::may_concern`, or a common name hides it.
     fn fit(&self, row: &Row<'_>, record: &Record) -> Fit {
         let (data, is_listed) = (&*row.form.data, row.is_numbered_by_position);
         let (is_precise, has_pin) = (has_day(data.birth_date), row.form.number.issued().is_some());
+        let takes_pin = has_pin && self.may_take_pin(row, record);
+        let stripped = takes_pin.then(|| without_new_pins(data, &record.newest.data));
         let is_same_list = is_from_list(&record.first.provenance, row);
         let near = || {
             let versions = record.versions.iter();
@@ -177,7 +217,7 @@ impl<C: RowContext> Classifier<'_, C> {
         };
         let identical = near().filter(|it| is_identical(&it.data, data));
         let Some(agreement) = identical
-            .map(|it| self.agreement(it, data, is_listed))
+            .map(|it| self.agreement(it, stripped.as_ref().unwrap_or(data), is_listed))
             .min()
         else {
             // The record's own row is elsewhere in the list, so this is another person.
@@ -235,7 +275,8 @@ impl<C: RowContext> Classifier<'_, C> {
         match agreement {
             Agreement::OtherFamily if !is_listed => Fit::None,
             Agreement::Differs if !is_listed && !is_precise => Fit::None,
-            _ if has_pin || is_beaten => Fit::Doubtful,
+            // A PIN cannot be taken back, so no other row may fit the record that takes one.
+            _ if is_beaten || has_pin && (!takes_pin || rivalled.is_some()) => Fit::Doubtful,
             Agreement::Confirmed => Fit::Certain,
             // A name and a year are common in one ward.
             Agreement::Silent if is_precise || is_same_list => Fit::Certain,
@@ -266,6 +307,9 @@ impl<C: RowContext> Classifier<'_, C> {
         }
         let doubt = |record: Record| {
             let class = match row.form.number.issued() {
+                Some(_) if self.may_take_pin(row, &record) => {
+                    RowClass::Ambiguous(RowDoubt::UnclaimedPin, Some("pin"))
+                }
                 Some(_) => RowClass::Ambiguous(RowDoubt::OtherPin, Some("pin")),
                 None => RowClass::Ambiguous(RowDoubt::Similar, None),
             };
@@ -286,7 +330,11 @@ impl<C: RowContext> Classifier<'_, C> {
             Some(verdict) if is_decided => Some(verdict),
             Some(_) if terms.is_distinct && !is_certain => None,
             Some(verdict) => Some(RowVerdict {
-                class: RowClass::Ambiguous(RowDoubt::Similar, None),
+                class: match row.form.number.issued() {
+                    Some(_) => RowClass::Ambiguous(RowDoubt::UnclaimedPin, Some("pin")),
+                    None => RowClass::Ambiguous(RowDoubt::Similar, None),
+                },
+                allotment: None,
                 ..verdict
             }),
             None => similar.and_then(doubt),

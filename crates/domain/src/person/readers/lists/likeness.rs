@@ -32,7 +32,7 @@ fn is_same_family(one: &PersonName, other: &PersonName) -> bool {
     first(one) == first(other)
 }
 
-fn is_same_sex(one: &PersonData, other: &PersonData) -> bool {
+pub(super) fn is_same_sex(one: &PersonData, other: &PersonData) -> bool {
     one.sex == other.sex || [one.sex, other.sex].contains(&Sex::Unknown)
 }
 
@@ -88,7 +88,7 @@ fn is_near(one: BirthDate, other: BirthDate) -> bool {
 }
 
 /// Whether one letter is added, dropped or replaced, or two are swapped.
-fn is_one_edit(one: &str, other: &str) -> bool {
+pub(super) fn is_one_edit(one: &str, other: &str) -> bool {
     let (one, other) = (one.as_bytes(), other.as_bytes());
     let start = one.iter().zip(other).take_while(|(a, b)| a == b).count();
     let (one, other) = (&one[start..], &other[start..]);
