@@ -3,6 +3,7 @@
 
 mod duplicates;
 mod forms;
+mod namesakes;
 mod population;
 
 use banyan_import::forms::{Format, Reader, Row};
