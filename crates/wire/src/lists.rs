@@ -95,6 +95,7 @@ pub fn report_to_wire(verdict: &RowVerdict) -> v1::RowReport {
             .iter()
             .map(|it| (*it).to_owned())
             .collect(),
+        queried: matches!(verdict.class, RowClass::Ambiguous(RowDoubt::Namesake, _)),
     }
 }
 

@@ -204,6 +204,8 @@ features! {
     MergeKeepsDates: RELEASE_0_5, Migration;
     /// A marriage or recognition without a link keeps its place, and a marriage how it ended.
     UnlinkedDetails: RELEASE_0_5, Enabled;
+    /// A record without a PIN can take the one that its person already holds.
+    IssuedPinLater: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

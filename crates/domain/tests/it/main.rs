@@ -30,6 +30,7 @@ mod moves;
 mod name_index;
 mod namesakes;
 mod national_merger;
+mod one_pin;
 mod origins;
 mod outbox;
 mod parsers;
