@@ -146,6 +146,17 @@ impl ServiceParts {
         Box::pin(self.open_at(context, ReadLevel::Any)).await
     }
 
+    /// The state for a dry run, with the staleness that it had when it was opened.
+    pub(crate) fn dry_run_view(&self) -> Result<(Arc<ReadView>, AsOf), ErrorDetail> {
+        let staleness = self.consensus.staleness_bound();
+        let view = self.view()?;
+        let as_of = AsOf {
+            staleness_ms: staleness.map(milliseconds),
+            ..self.as_of(&view)?
+        };
+        Ok((view, as_of))
+    }
+
     async fn open_at(
         &self,
         context: &CallContext,

@@ -143,12 +143,13 @@ impl Run<'_> {
             // Without a leader, the answer's `as_of` says how old the copy is.
             drop(service.open_latest(&context.within(DRY_RUN_WAIT)).await);
         }
-        let view = service.view()?;
+        let (view, as_of) = service.dry_run_view()?;
         let planned = self.plan(&view, rows).await?;
         let size = Size::of_commands(planned.iter().map(|it| it.envelope.get()));
         let judge_all = || planned.into_iter().try_for_each(|it| self.judge(&view, it));
         service.compute(context.actor(), size, judge_all).await?;
-        self.log(&view).await
+        self.log(&view).await?;
+        Ok(as_of)
     }
 
     /// Answers a row with the dry run of its command.
@@ -254,7 +255,7 @@ impl Run<'_> {
     }
 
     /// A verdict says what a record holds, so it is logged as a dry run.
-    async fn log(&mut self, view: &ReadView) -> Result<v1::AsOf, ErrorDetail> {
+    async fn log(&mut self, view: &ReadView) -> Result<(), ErrorDetail> {
         let as_of = self.service.as_of(view)?;
         let [seen, strangers, subjects] =
             [&mut self.seen, &mut self.strangers, &mut self.subjects].map(std::mem::take);
@@ -267,7 +268,7 @@ impl Run<'_> {
             &as_of,
         )
         .await?;
-        Ok(as_of)
+        Ok(())
     }
 }
 

@@ -55,9 +55,8 @@ pub(crate) async fn submit(
     )?;
     require_acceptable(service, prepared.envelope.get()).await?;
     if prepared.dry_run {
-        let view = service.view()?;
+        let (view, as_of) = service.dry_run_view()?;
         let judged = judge(service, &view, prepared.envelope.get(), true)?;
-        let as_of = service.as_of(&view)?;
         record_dry_run(
             service,
             context,
@@ -164,7 +163,7 @@ async fn answer_dry_runs(
     dry: &[(usize, Authorised<Envelope>)],
     batch: &mut Batch,
 ) -> Result<AsOf, ErrorDetail> {
-    let view = service.view()?;
+    let (view, as_of) = service.dry_run_view()?;
     let (mut seen, mut strangers, mut subjects) = (Vec::new(), Vec::new(), Vec::new());
     let size = Size::of_commands(dry.iter().map(|(_, envelope)| envelope.get()));
     let judge_all = || -> Result<(), ErrorDetail> {
@@ -178,7 +177,6 @@ async fn answer_dry_runs(
         Ok(())
     };
     service.compute(context.actor(), size, judge_all).await?;
-    let as_of = service.as_of(&view)?;
     record_dry_run(service, context, seen, strangers, subjects, &as_of).await?;
     Ok(as_of)
 }
