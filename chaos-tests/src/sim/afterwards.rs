@@ -349,6 +349,8 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         }
         // The offices account for these.
         Command::Queued(_) => None,
+        // No simulated client updates from a list.
+        Command::OfUpdate(..) => None,
         Command::CorrectPerson(correction) => same(
             "record",
             *version.late_change.as_ref().unwrap_or(data) == correction.data,

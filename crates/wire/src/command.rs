@@ -450,6 +450,7 @@ fn kind_to_wire(command: &Command) -> Kind {
         Command::ParentBar(bar) => parent_bar::to_kind(bar),
         Command::NameOfficer(name) => officer::to_kind(name),
         Command::Queued(queued) => kind_to_wire(&queued.command),
+        Command::OfUpdate(command, _) => kind_to_wire(command),
         Command::Attachment(scan) => crate::attachments::to_kind(scan),
         Command::VoidRecord(record) => void::to_kind(record),
         Command::RevertEvent(event) => reversal::to_kind(event),
@@ -523,6 +524,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fa
         (command, _) => command,
     };
     let salt = envelope.salt;
+    let import = NonZeroU64::new(envelope.import_id).map(ImportId);
     let whole = move || {
         let (head, command) = command?;
         Some(Envelope {
@@ -531,7 +533,7 @@ pub fn envelope_from_wire(envelope: &CommandEnvelope) -> Result<Envelope, Vec<Fa
             fingerprint: fingerprint?,
             salt,
             head,
-            command: command.imported_by(NonZeroU64::new(envelope.import_id).map(ImportId)),
+            command: command.imported_by(import).in_update(import),
         })
     };
     gather.finish(whole())
@@ -548,7 +550,7 @@ pub fn envelope_to_wire(envelope: &Envelope) -> CommandEnvelope {
         salt: envelope.salt,
         queued: envelope.command.queued().map(queued::to_wire),
         import_id: match envelope.command {
-            Command::ImportPerson(_, import) => import.0.get(),
+            Command::ImportPerson(_, import) | Command::OfUpdate(_, import) => import.0.get(),
             _ => 0,
         },
         command: Some(command_to_wire(&envelope.head, &envelope.command)),

@@ -2,10 +2,11 @@
 
 use banyan_domain::person::{RIVALS_MAX, RowClass, RowDoubt, RowKey, RowTerms, RowVerdict};
 use banyan_domain::values::{Fault, FaultReason};
-use banyan_domain::{BirthDate, PersonField, Text, Timestamp, VersionNumber};
+use banyan_domain::{BirthDate, Office, PersonField, Text, Timestamp, VersionNumber};
 
 use crate::errors::Code;
 use crate::gather::Gather;
+use crate::person::{person_data_to_wire, read_person_data};
 use crate::v1::{self, Cause, command::Kind};
 
 /// The row that a command is, if it is one.
@@ -36,6 +37,8 @@ pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
     let update = row
         .update
         .then(|| gather.value("row.reason", Text::new(&row.reason)));
+    let office = gather.optional("row.office", &row.office, Office::new);
+    let list_number = gather.optional("row.list_number", &row.list_number, Text::new);
     let rival = |it: &v1::RivalRow| {
         let born = it.birth_date?;
         let born = BirthDate::from_parts(born.year, born.month, born.day).ok()?;
@@ -53,6 +56,8 @@ pub fn terms_from_wire(row: &v1::ListRow) -> Result<RowTerms, Vec<Fault>> {
         rivals: rivals.collect(),
         is_distinct: row.distinct,
         update: update.flatten(),
+        office,
+        list_number,
     }))
 }
 
@@ -70,7 +75,7 @@ pub fn report_to_wire(verdict: &RowVerdict) -> v1::RowReport {
         class: class.into(),
         person_id: verdict.record.as_ref().map_or(0, |it| it.person.get()),
         outdated: verdict.outdated.iter().map(|it| (*it).to_owned()).collect(),
-        change: None,
+        ..Default::default()
     }
 }
 
@@ -125,4 +130,37 @@ pub fn update_refused() -> v1::Rejected {
     let message = "is not registered: import the row without --update";
     let cause = Cause::new("row.unknown", &[]);
     rejected((Code::PersonNotFound, "pin"), cause, message.to_owned())
+}
+
+/// Refuses a row of an update because of another row of its household, whose line may be known.
+#[must_use]
+pub fn household_refused(line: Option<u64>) -> v1::Rejected {
+    let other = line.map_or_else(|| "another row".to_owned(), |it| format!("line {it}"));
+    let message = format!("is not entered, because {other} of the same household is refused");
+    let cause = match line {
+        Some(line) => Cause {
+            arguments: vec![line.to_string()],
+            ..Cause::new("row.household_line", &[])
+        },
+        None => Cause::new("row.household", &[]),
+    };
+    rejected((Code::RowNeedsDecision, ""), cause, message)
+}
+
+/// A row's record as it was, with only the values that the row adds, and with those that it
+/// replaces too. `None` if the row changes nothing.
+#[must_use]
+pub fn stages_of(report: &v1::RowReport) -> Option<[v1::PersonVersion; 3]> {
+    let change = report.change.as_ref()?;
+    let (before, after) = (change.before.clone()?, change.after.clone()?);
+    let old = read_person_data(before.data.as_ref()?).ok()?;
+    let mut data = read_person_data(after.data.as_ref()?).ok()?;
+    for field in report.replaced.iter().flat_map(|it| PersonField::parse(it)) {
+        data.copy_field(field, &old);
+    }
+    let added = v1::PersonVersion {
+        data: Some(person_data_to_wire(&data)),
+        ..after.clone()
+    };
+    Some([before, added, after])
 }

@@ -301,6 +301,9 @@ pub enum Command {
     WithdrawReform(Box<WithdrawReform>),
     /// A birth under a PIN that [`ReservePin`] gave.
     BirthWithPin(Box<RegisterBirth>, Pin),
+    /// A command of an update from a list, or a reversal that undoes one. Match on
+    /// [`Command::plain`] to see the command inside.
+    OfUpdate(Box<Command>, ImportId),
 }
 
 impl Command {
@@ -327,6 +330,7 @@ impl Command {
             Self::WithdrawReform(_) => CommandName::WithdrawReform,
             Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
             Self::Queued(queued) => queued.command.name(),
+            Self::OfUpdate(command, _) => command.name(),
             Self::RegisterBirth(_) | Self::BirthWithPin(..) => CommandName::RegisterBirth,
             Self::CorrectPerson(command) => match command.since {
                 None => CommandName::CorrectPerson,
@@ -423,6 +427,7 @@ impl Command {
             | Self::ParentBar(_)
             | Self::Duplicate(_) => None,
             Self::Queued(queued) => queued.command.since(today),
+            Self::OfUpdate(command, _) => command.since(today),
             Self::RegisterBirth(command) | Self::BirthWithPin(command, _) => {
                 Some(command.birth_date)
             }
@@ -468,6 +473,7 @@ impl Command {
             | Self::ConfigureCards(_) => return None,
             Self::RevertEvent(command) => return Some(command.whose),
             Self::Queued(queued) => return queued.command.subject(),
+            Self::OfUpdate(command, _) => return command.subject(),
             Self::CorrectPerson(command) => return Some(command.whose),
             Self::RecordDeath(command) => return Some(command.whose),
             Self::AnnulDeath(command) => return Some(command.whose),
@@ -560,6 +566,7 @@ impl Command {
                 FeatureLevel::RELEASE_0_3
             }
             Self::BirthWithPin(..) => Feature::BirthWithPin.level(),
+            Self::OfUpdate(..) => Feature::UndoableUpdates.level(),
             _ => self.name().metadata().level,
         }
     }
@@ -605,6 +612,24 @@ impl Command {
         match (self, import) {
             (Self::RegisterPerson(command), Some(import)) => Self::ImportPerson(command, import),
             (command, _) => command,
+        }
+    }
+
+    /// Makes a command part of an update. A registration is returned unchanged.
+    #[must_use]
+    pub fn in_update(self, update: Option<ImportId>) -> Self {
+        match update {
+            Some(id) if self.registration().is_none() => Self::OfUpdate(Box::new(self), id),
+            _ => self,
+        }
+    }
+
+    /// The update that the command is part of.
+    #[must_use]
+    pub const fn update(&self) -> Option<ImportId> {
+        match self {
+            Self::OfUpdate(_, id) => Some(*id),
+            _ => None,
         }
     }
 

@@ -184,6 +184,8 @@ features! {
     HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
     /// Only the street address decides between heads with one name and household number.
     NamesakeHeads: RELEASE_0_5, Enabled;
+    /// Versions name the update from a list that made them, so that it can be undone as a whole.
+    UndoableUpdates: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

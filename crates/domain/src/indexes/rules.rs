@@ -119,6 +119,20 @@ impl<'a> Indexer<'a> {
         Ok(())
     }
 
+    /// Lists a record under the update that corrected it, and a new update among the updates.
+    pub(crate) fn add_update(&mut self, version: &PersonVersion) -> Result<(), ViewFault> {
+        let Some(mark) = version.entering_update() else {
+            return Ok(());
+        };
+        let term = Term::of_import(mark.id);
+        if self.view.first_by_term(&term)?.is_none() {
+            let key = DirectoryKey::Update(mark.sequence, version.provenance.actor.role.area());
+            let id = DirectoryValue::Number(mark.id.0.get());
+            self.mutations.push(Mutation::SetDirectory(key, Some(id)));
+        }
+        self.add_term(term, version.person)
+    }
+
     /// Adds the [`street_term`] of `after`, unless its indexed predecessor has it.
     pub(crate) fn add_street(
         &mut self,

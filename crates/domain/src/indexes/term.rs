@@ -137,7 +137,7 @@ impl Term {
         pins.map(Self::of_named).chain(household).chain(street)
     }
 
-    /// The records that an import made.
+    /// The records that an import made, or that an update corrected.
     #[must_use]
     pub fn of_import(import: ImportId) -> Self {
         Self(hash(&["import", &import.to_string()]))

@@ -8,6 +8,7 @@ pub(crate) mod rules;
 pub(crate) mod state;
 pub(crate) mod void;
 
-pub use revision::{Amendment, EventEffect, Revision, Standing};
+pub use revision::{Amendment, EventEffect, Revision, Standing, UpdateMark};
 pub use state::moves::is_move_taken_back;
+pub use state::update::{UpdateEntry, update_entries};
 pub use state::void_request::{has_request_outside_undo, requesting_version};

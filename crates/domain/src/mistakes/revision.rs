@@ -1,7 +1,7 @@
 //! What a version says about mistakes in a history, and which of its events still count.
 
 use crate::{
-    CalendarDate, CommandName, DeathDate, Link, LinkEnding, PersonVersion, Pin, VersionNumber,
+    CalendarDate, CommandName, DeathDate, ImportId, Link, LinkEnding, PersonVersion, Pin, VersionNumber,
 };
 
 /// The facts that reversals need. They are empty below feature level 4.
@@ -16,6 +16,18 @@ pub struct Revision {
     /// The request to void, or the voiding, undoes the record's import. Once the record is void,
     /// the same person may be registered under its PIN again. Later versions inherit it.
     pub releases_pin: bool,
+    /// The update from a list whose correction, or whose undo, made this version. Relatives'
+    /// versions that only follow it have the same mark. From feature level 5.
+    pub update: Option<UpdateMark>,
+}
+
+/// Ties a version to an update from a list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UpdateMark {
+    /// The update.
+    pub id: ImportId,
+    /// The sequence of the command's first event. It orders the commands of one log entry.
+    pub sequence: u64,
 }
 
 /// A change to an event.
@@ -153,6 +165,12 @@ impl PersonVersion {
         self.revision.amends.is_none()
             && self.provenance.command != CommandName::RevertEvent
             && !self.entered.iter().any(|it| it.is_derived)
+    }
+
+    /// The update that entered this version's own change.
+    #[must_use]
+    pub fn entering_update(&self) -> Option<UpdateMark> {
+        self.revision.update.filter(|_| self.is_entry())
     }
 
     pub(crate) fn day_entered(&self) -> CalendarDate {

@@ -8,7 +8,7 @@ use crate::values::faults::FaultReason;
 use crate::values::reasons;
 use crate::{CommandName, PersonRef, Provenance, Reason};
 
-/// Identifies the registrations that one import made.
+/// Identifies the registrations that one import made, or the corrections of one update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ImportId(pub NonZeroU64);
 

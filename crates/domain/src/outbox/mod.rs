@@ -91,11 +91,12 @@ impl Command {
         }
     }
 
-    /// The command as the client sent it, whether it was queued or not.
+    /// The command as the client sent it, whether or not it is queued or part of an update.
     #[must_use]
     pub const fn plain(&self) -> &Self {
         match self {
             Self::Queued(queued) => queued.command.plain(),
+            Self::OfUpdate(command, _) => command.plain(),
             _ => self,
         }
     }

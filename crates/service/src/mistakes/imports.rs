@@ -13,11 +13,11 @@ use banyan_wire::v1::{self, ErrorDetail};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::{CallContext, Service};
 
-const PAGE_IMPORTS: usize = 20;
+pub(super) const PAGE_IMPORTS: usize = 20;
 /// Bounds the work of a page for a small area below feature level 4.
 const VISITED_MAX: usize = 20_000;
-const COUNTED_MAX: usize = 10_000;
-const SAMPLE_RECORDS: usize = 50;
+pub(super) const COUNTED_MAX: usize = 10_000;
+pub(super) const SAMPLE_RECORDS: usize = 50;
 
 pub(crate) async fn list_imports(
     service: &Service,
@@ -27,8 +27,14 @@ pub(crate) async fn list_imports(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let newest = PersonId(given(request.cursor).unwrap_or(u64::MAX));
-    let read = || page(&reading, context.actor().role.area(), newest);
+    let (newest, own) = (given(request.cursor).unwrap_or(u64::MAX), context.actor().role.area());
+    let read = || match request.updates {
+        true => {
+            let units = reading.units()?;
+            reading.read(|view| super::updates::page(view, units, own, newest))
+        }
+        false => page(&reading, own, PersonId(newest)),
+    };
     let page = service.read_apart(context, read).await?;
     Ok(v1::ListImportsResponse {
         as_of: Some(service.close_reading(reading)?),

@@ -3,3 +3,4 @@
 pub(crate) mod amendments;
 mod deletions;
 pub(crate) mod imports;
+pub(crate) mod updates;

@@ -16,7 +16,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::record::short_stay_to_wire;
 use banyan_wire::v1::{
     ErrorDetail, MissingItems, PersonVersion, ScanPersonsRequest, ScanPersonsResponse, ShortStay,
-    Task,
+    Task, UpdateEntry,
 };
 use bytes::Bytes;
 
@@ -108,6 +108,7 @@ struct Page {
     tasks: Vec<Task>,
     short_stays: Vec<ShortStay>,
     missing: Vec<MissingItems>,
+    update_entries: Vec<UpdateEntry>,
     ids: Vec<PersonId>,
     /// The possible duplicates that tasks name.
     others: Vec<PersonId>,
@@ -221,6 +222,7 @@ async fn begin_scan(
         resume: resume.unwrap_or_default().into(),
         short_stays: page.short_stays,
         missing: page.missing,
+        update_entries: page.update_entries,
     }))
 }
 
@@ -259,6 +261,7 @@ async fn go_on_with_scan(
         resume: Bytes::new(),
         short_stays: read.short_stays,
         missing: read.missing,
+        update_entries: read.update_entries,
     }))
 }
 
@@ -399,6 +402,11 @@ impl Page {
                 })?;
             fault.take().map_or(Ok(()), Err)
         })?;
+        if let Scope::Import(id) = scan.scope {
+            page.update_entries = scan
+                .reading
+                .read(|view| crate::mistakes::updates::entries(view, &page.persons, id))?;
+        }
         for (person, stay) in stays {
             let stay = scan.reading.read(|view| view.short_stay(person, stay))?;
             page.short_stays

@@ -36,7 +36,7 @@ pub(crate) enum Scope {
     DeceasedWithoutPin,
     /// By units: those who stay in the area.
     Guests(Guests),
-    /// By record: those that an import made.
+    /// By record: those that an import made, or that an update corrected.
     Import(ImportId),
     /// By units and day: what offices in the area have to look at.
     Tasks { area: AreaCode, by: CalendarDate },

@@ -3,7 +3,7 @@
 //! | tag | key after the tag |
 //! |---|---|
 //! | 0xd2 | principal, a zero byte, inverted log index 8 |
-//! | 0xd3 | the tag of an import or draft 1, locality 6, the rest of its key |
+//! | 0xd3 | the tag of an import, update or draft 1, locality 6, the rest of its key |
 //! | 0xd4 | the log index 8 of an entry in which a registrar has registered somebody |
 //!
 //! Entries have no value and are never removed. An officer has one for each log entry, however many
@@ -23,14 +23,14 @@ use banyan_wire::record::{decode_audit, decode_draft};
 
 use super::batch::Changes;
 use super::records::Records;
-use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY};
+use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY, UPDATE};
 use super::schema::{self, BACKFILL_KEY, Family, directory, locality_bytes};
 use super::view::{StateView, fault};
 
 const ENROLLMENT: u8 = DraftKind::Enrollment as u8;
 
 /// The ranges of keys that are indexed, in order.
-const SOURCES: [(Family, &[u8], &[u8]); 3] = [
+const SOURCES: [(Family, &[u8], &[u8]); 4] = [
     (Family::Audit, &[AUDIT], &[AUDIT + 1]),
     (
         Family::Indexes,
@@ -38,6 +38,7 @@ const SOURCES: [(Family, &[u8], &[u8]); 3] = [
         &[DRAFT, ENROLLMENT + 1],
     ),
     (Family::Indexes, &[IMPORT], &[IMPORT + 1]),
+    (Family::Indexes, &[UPDATE], &[UPDATE + 1]),
 ];
 
 type Keys = BTreeSet<Vec<u8>>;
@@ -90,7 +91,7 @@ fn area_key(source: &[u8], locality: Locality) -> Vec<u8> {
 }
 
 fn import_key(source: &[u8]) -> Option<Vec<u8>> {
-    let (_, area) = directory::import(source)?;
+    let (_, area) = directory::number_and_area(source)?;
     Some(area_key(source, office_locality(area?)))
 }
 
@@ -128,7 +129,7 @@ impl OfficeWriter {
         for mutation in mutations {
             match mutation {
                 Mutation::AppendAudit(it) => self.0.extend(audit_keys(it)),
-                Mutation::SetDirectory(key @ DirectoryKey::Import(..), Some(_)) => {
+                Mutation::SetDirectory(key @ (DirectoryKey::Import(..) | DirectoryKey::Update(..)), Some(_)) => {
                     self.0.extend(import_key(&directory::key(key)))
                 }
                 Mutation::SetDirectory(
@@ -260,6 +261,29 @@ impl<S: Records> StateView<S> {
             limit,
         )?;
         Ok(keys.iter().filter_map(|it| directory::import(it)).collect())
+    }
+
+    /// Returns the event sequence and area of up to `limit` updates, from the sequence `newest`
+    /// back. Without an `area`, they are those of all offices.
+    pub fn updates_in(
+        &self,
+        area: Option<&Area<'_>>,
+        newest: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Option<AreaCode>)>, ViewFault> {
+        let from = directory::key(&DirectoryKey::Update(newest, None));
+        let mut keys = Keys::new();
+        match area {
+            Some(area) => keys = self.keys_in(area, &from, limit)?,
+            None => self
+                .records
+                .scan(Family::Indexes, &from, &[UPDATE + 1], |key, _| {
+                    keys.insert(key.to_vec());
+                    Ok(keys.len() < limit)
+                })?,
+        }
+        let parsed = keys.iter().filter_map(|it| directory::number_and_area(it));
+        Ok(parsed.collect())
     }
 
     /// Returns the latest log index up to `last` with a command of this principal.

@@ -18,6 +18,10 @@ pub struct ImportSummary {
     more_records: bool,
     void_requested: bool,
     voided: bool,
+    /// It corrected its records, instead of registering them.
+    update: bool,
+    /// One of an update's first 50 records has a correction that was taken back.
+    taken_back: bool,
 }
 
 impl ImportSummary {
@@ -31,6 +35,8 @@ impl ImportSummary {
             more_records: import.more_records,
             void_requested: import.void_requested,
             voided: import.voided,
+            update: import.update,
+            taken_back: import.taken_back,
         }
     }
 }

@@ -22,6 +22,9 @@ pub(super) struct Revision {
     /// The record's import was undone, so the same person may be registered under its PIN again.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     releases_pin: bool,
+    /// The update from a list whose correction, or whose undo, made this version.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    update_id: String,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -41,6 +44,7 @@ impl Revision {
             requested: revision.request.map(|_| revision.requested),
             entered_under: revision.entered_under.clone(),
             releases_pin: revision.releases_pin,
+            update_id: revision.update_id.clone(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! What a version says about mistakes, in the form that the API and the store share.
 
-use banyan_domain::mistakes::{Amendment, Revision};
-use banyan_domain::{Pin, VersionNumber};
+use banyan_domain::mistakes::{Amendment, Revision, UpdateMark};
+use banyan_domain::{ImportId, Pin, VersionNumber};
 
 use super::{Faults, birth_date_to_wire, pin_to_wire, read_birth_date};
 use crate::gather::Gather;
@@ -20,6 +20,8 @@ pub(crate) fn write(revision: &Revision) -> Option<Box<v1::Revision>> {
             requested: revision.request.map_or(0, |it| it.1.get()),
             entered_under: pin_to_wire(revision.entered_under.as_ref()),
             releases_pin: revision.releases_pin,
+            update_id: (revision.update).map_or_else(String::new, |it| it.id.to_string()),
+            update_sequence: revision.update.map_or(0, |it| it.sequence),
         })
     })
 }
@@ -27,11 +29,16 @@ pub(crate) fn write(revision: &Revision) -> Option<Box<v1::Revision>> {
 pub(crate) fn read(revision: &v1::Revision) -> Result<Revision, Faults> {
     let mut gather = Gather::default();
     let request = gather.maybe("request", revision.request.as_ref(), read_amendment);
+    let update = gather.optional("update_id", &revision.update_id, ImportId::parse);
     let read = Revision {
         amends: gather.maybe("amends", revision.amends.as_ref(), read_amendment),
         request: request.map(|it| (it, VersionNumber(revision.requested))),
         entered_under: gather.optional("entered_under", &revision.entered_under, Pin::parse),
         releases_pin: revision.releases_pin,
+        update: update.map(|id| UpdateMark {
+            id,
+            sequence: revision.update_sequence,
+        }),
     };
     gather.finish(Some(read))
 }

@@ -95,6 +95,7 @@ pub fn decode_directory_value(
         | DirectoryKey::FirstUse(..)
         | DirectoryKey::Arrival(..)
         | DirectoryKey::Import(..)
+        | DirectoryKey::Update(..)
         | DirectoryKey::Registered(_)
         | DirectoryKey::DraftBytes(..) => {
             decode("number", bytes, |it: u64| Ok(DirectoryValue::Number(it)))

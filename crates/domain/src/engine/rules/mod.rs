@@ -134,7 +134,7 @@ fn apply_dated(
 
 /// The envelope of the [plain](Command::plain) command under `key`.
 fn unwrapped(sent: &Envelope, key: IdempotencyKey) -> Cow<'_, Envelope> {
-    if key == sent.key && sent.command.queued().is_none() {
+    if key == sent.key && sent.command.queued().is_none() && sent.command.update().is_none() {
         return Cow::Borrowed(sent);
     }
     Cow::Owned(Envelope {
@@ -253,7 +253,7 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
             Command::ReservePin(command) => drafts::reserve(work, command)?,
             Command::Approval(command) => directory::decide_approval(work, command)?,
             // Not reached, because `work.envelope` is unwrapped.
-            Command::Queued(_) => Err(Rejection::Held {
+            Command::Queued(_) | Command::OfUpdate(..) => Err(Rejection::Held {
                 hold: Hold::Refused,
             }),
         },

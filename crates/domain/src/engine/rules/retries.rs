@@ -342,6 +342,6 @@ fn of_one<'a>(
         | Command::AmendStay(_)
         | Command::Attachment(_)
         | Command::Card(_) => Resource::UnreadRecord,
-        Command::Queued(_) => Resource::UnreadRecord,
+        Command::Queued(_) | Command::OfUpdate(..) => Resource::UnreadRecord,
     }
 }

@@ -16,7 +16,7 @@ use crate::indexes::Term;
 use crate::indexes::book::document_key;
 use crate::law::ItemList;
 use crate::law::policy::{Action, Denial, Fields, Resource, decide, decide_with};
-use crate::mistakes::revision::Revision;
+use crate::mistakes::revision::{Revision, UpdateMark};
 use crate::outbox::Queued;
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::Pin;
@@ -297,9 +297,21 @@ impl<'a> Work<'a> {
             revision: Revision {
                 amends: None,
                 entered_under: None,
+                update: self.update_mark(),
                 ..current.revision
             },
         }
+    }
+
+    fn update_mark(&self) -> Option<UpdateMark> {
+        let id = self.sent.command.update()?;
+        // A reversal can stand for a voiding or a parting, which undoes no update.
+        let is_delegated = matches!(self.sent.command.plain(), Command::RevertEvent(_))
+            && !matches!(self.envelope.command, Command::RevertEvent(_));
+        (self.has(Feature::UndoableUpdates) && !is_delegated).then_some(UpdateMark {
+            id,
+            sequence: self.counters.next_event,
+        })
     }
 
     /// The first version of the next person.

@@ -228,6 +228,7 @@ impl Writes {
             if Feature::StreetTerms.indexes(work.features, after.person) {
                 indexer.add_street(before, after)?;
             }
+            indexer.add_update(after)?;
         }
         mutations.extend(indexer.finish());
         for (at, (locality, _)) in self.moved.iter().enumerate() {

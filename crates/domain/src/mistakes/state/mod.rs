@@ -1,4 +1,5 @@
 //! Reads of the mistakes that a record's history holds.
 
 pub(crate) mod moves;
+pub(crate) mod update;
 pub(crate) mod void_request;

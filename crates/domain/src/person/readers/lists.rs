@@ -12,6 +12,7 @@ mod content;
 mod likeness;
 mod namesakes;
 mod overlay;
+mod source;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -74,6 +75,10 @@ pub struct RowTerms {
     pub is_distinct: bool,
     /// The reason for corrections. `None` if the row may only register.
     pub update: Option<Reason>,
+    /// The office of the officer who updates from the list.
+    pub office: Option<crate::Office>,
+    /// The number that the officer gave the list, a slash and the row's position.
+    pub list_number: Option<crate::DocumentNumber>,
 }
 
 /// Why an officer must decide on a row.
@@ -555,7 +560,8 @@ impl<'a, C: RowContext> Classifier<'a, C> {
             let differs = overlay.apply(item, &newest.data).filter(|_| {
                 // The family that the registry derives may differ from the form's words.
                 let repeats_form = overlay.apply(item, &entered).is_none();
-                let is_outdated = age::is_outdated(row, record, item, &overlay);
+                let is_outdated = age::is_outdated(row, record, item, &overlay)
+                    || age::ends_with_death(row, record, item);
                 outdated.extend(is_outdated.then_some(field.info().name));
                 !is_outdated && !repeats_form
             });

@@ -57,6 +57,8 @@ pub enum DirectoryKey {
     DirectOutcome(Tracking),
     /// The number of a guest's latest short stay that began on a day.
     Arrival(PersonId, CalendarDate),
+    /// The id of the update that began with this event sequence, made by an office of this area.
+    Update(u64, Option<crate::AreaCode>),
 }
 
 /// A value of the directory, in the order of the keys.

@@ -2,6 +2,7 @@
 //! answered, registered or entered as a correction. A dry run takes the same steps.
 
 pub(crate) mod claims;
+mod households;
 pub(crate) mod plan;
 
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::person::RowTerms;
 use banyan_domain::{
-    Actor, CalendarDate, Envelope, ImportId, PersonId, Rejection, Timestamp, ViewFault,
+    Actor, AreaCode, CalendarDate, Envelope, ImportId, Office, PersonId, Rejection, Timestamp, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -96,7 +97,11 @@ pub(crate) async fn submit(
     let rows = service.compute(context.actor(), size, parse).await;
     let as_of = match is_dry {
         true => Some(run.preview(rows).await?),
-        false => run.enter(rows).await.map(|()| None)?,
+        false => {
+            run.enter(rows).await?;
+            Box::pin(run.take_back_partial_households(import)).await?;
+            None
+        }
     };
     let answers = run.answers.into_iter();
     Ok(SubmitBatchResponse {
@@ -119,22 +124,27 @@ impl Run<'_> {
         let submissions = &self.request.submissions;
         let salts = self.service.salts(submissions.len());
         let mut rows = Vec::with_capacity(submissions.len());
-        for (at, (submission, salt)) in submissions.iter().zip(salts).enumerate() {
-            let parsed = parse(&self.actor, submission, salt).and_then(|mut sent| {
-                sent.command = sent.command.imported_by(import);
-                let terms = terms_from_wire(row_in(submission).ok_or_else(misplaced)?);
-                Ok(Open {
-                    at,
-                    sent,
-                    terms: terms.map_err(|it| ErrorDetail::invalid_fields(&it))?,
-                })
-            });
-            match parsed {
+        for (at, salt) in salts.into_iter().enumerate() {
+            match self.open(at, salt, import) {
                 Ok(row) => rows.push(row),
                 Err(detail) => self.answers[at] = Some(Answer::Error(detail)),
             }
         }
         rows
+    }
+
+    fn open(&self, at: usize, salt: u64, import: Option<ImportId>) -> Result<Open, ErrorDetail> {
+        let submission = &self.request.submissions[at];
+        let mut sent = parse(&self.actor, submission, salt)?;
+        sent.command = sent.command.imported_by(import);
+        let mut terms = terms_from_wire(row_in(submission).ok_or_else(misplaced)?)
+            .map_err(|it| ErrorDetail::invalid_fields(&it))?;
+        if terms.update.is_some() && terms.office.is_none() {
+            let (role, area) = (&self.actor.role, self.actor.role.area());
+            let seat = area.as_ref().map_or(role.word(), AreaCode::as_str);
+            terms.office = Office::new(self.context.office.as_deref().unwrap_or(seat)).ok();
+        }
+        Ok(Open { at, sent, terms })
     }
 
     async fn preview(&mut self, rows: Vec<Open>) -> Result<v1::AsOf, ErrorDetail> {
@@ -148,6 +158,7 @@ impl Run<'_> {
         let size = Size::of_commands(planned.iter().map(|it| it.envelope.get()));
         let judge_all = || planned.into_iter().try_for_each(|it| self.judge(&view, it));
         service.compute(context.actor(), size, judge_all).await?;
+        self.hold_previewed_rows();
         self.log(&view).await?;
         Ok(as_of)
     }
@@ -186,6 +197,7 @@ impl Run<'_> {
             drop(service.open_latest(context).await?);
             let view = service.view()?;
             let planned = self.plan(&view, std::mem::take(&mut rows)).await?;
+            let planned = Box::pin(self.of_whole_households(&view, planned)).await?;
             if !self.seen.is_empty() || !self.strangers.is_empty() {
                 self.log(&view).await?;
             }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::person::{
     Classifier, Namesakes, RowClass, RowContext, RowTerms, correction_key,
@@ -35,6 +36,8 @@ pub enum Step {
 pub struct Planner<'a> {
     classifier: Classifier<'a, Caller<'a>>,
     caller: Caller<'a>,
+    /// Whether corrections can name their update.
+    has_update_ids: bool,
     /// The records that answers tell of, for the access log.
     pub(super) seen: Vec<PersonId>,
     /// Those that the caller may not read.
@@ -135,6 +138,7 @@ impl<'a> Planner<'a> {
         Ok(Self {
             classifier: Classifier::new(view, caller, today)?,
             caller,
+            has_update_ids: Feature::UndoableUpdates.is_on(view.features()?),
             seen: Vec::new(),
             strangers: Vec::new(),
         })
@@ -154,6 +158,11 @@ impl<'a> Planner<'a> {
         if verdict.is_replay {
             report.set_class(v1::RowClass::New);
         }
+        if let Some(record) = verdict.record.as_ref().filter(|_| terms.update.is_some()) {
+            let household = record.residence.and_then(|it| it.household());
+            report.household_id = household.map_or(0, |it| it.get());
+            report.deceased = record.death.is_some();
+        }
         let refusal = match (verdict.record.as_ref(), verdict.class.clone()) {
             (Some(record), RowClass::Changed(data)) if terms.update.is_some() => {
                 report.change = Some(change(record, data));
@@ -165,7 +174,7 @@ impl<'a> Planner<'a> {
                     command: Command::CorrectPerson(Box::new(correction)),
                     ..sent.clone()
                 };
-                return Ok(self.submit(envelope, report));
+                return Ok(self.submit(self.of_update(envelope, sent, terms), report));
             }
             (_, RowClass::New(..)) if terms.update.is_some() => update_refused(),
             (_, RowClass::New(head, form)) => {
@@ -200,6 +209,19 @@ impl<'a> Planner<'a> {
             (_, RowClass::Ambiguous(doubt, field)) => doubt_to_wire(doubt, verdict.key, field),
         };
         Ok(outcome(outcome::Result::Rejected(refusal), report))
+    }
+
+    /// Records a row's correction under the officer's office and list, and under the update's id.
+    fn of_update(&self, correction: Envelope, sent: &Envelope, terms: &RowTerms) -> Envelope {
+        let update = match sent.command {
+            Command::ImportPerson(_, id) if self.has_update_ids => Some(id),
+            _ => None,
+        };
+        Envelope {
+            head: terms.source(&sent.head),
+            command: correction.command.in_update(update),
+            ..correction
+        }
     }
 
     fn submit(&self, envelope: Envelope, report: v1::RowReport) -> Step {

@@ -55,7 +55,10 @@ pub(crate) fn prepare(
     import: Option<ImportId>,
 ) -> Result<Prepared, ErrorDetail> {
     let mut envelope = parse(actor, request, salt)?;
-    envelope.command = envelope.command.imported_by(import);
+    envelope.command = match envelope.command.name() {
+        CommandName::RevertEvent => envelope.command.in_update(import),
+        _ => envelope.command.imported_by(import),
+    };
     Ok(Prepared {
         envelope: authorise_at_key(units, envelope)?,
         dry_run: request.dry_run,

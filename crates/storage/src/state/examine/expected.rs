@@ -110,6 +110,8 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     if level >= Feature::StreetTerms.level() {
         terms.extend(whole.earlier.iter().chain([newest]).filter_map(street_term));
     }
+    let versions = whole.earlier.iter().chain([newest]);
+    terms.extend(versions.filter_map(|it| Some(Term::of_import(it.entering_update()?.id))));
     for term in terms {
         add(search::term_key(&term, newest.person), Vec::new());
     }

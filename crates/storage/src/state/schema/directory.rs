@@ -25,6 +25,7 @@
 //! | 0xc3 | tracking number 10 | `StoredReceipt` |
 //! | 0xc4 | tracking number 10 | the same, for a queueable command that was accepted directly |
 //! | 0xc5 | person 8, day as `yyyy-mm-dd` | the latest short stay that began on that day |
+//! | 0xc6 | an update's first event sequence 8, inverted; the officer's area | the update's id |
 
 use banyan_domain::residence::moves::MoveList;
 use banyan_domain::sharing::directory::DirectoryKey;
@@ -32,7 +33,7 @@ use banyan_domain::{AreaCode, PersonId, Timestamp};
 
 pub(in crate::state) use super::tags::{
     ALIAS, ATTACHMENT, ATTACHMENTS, CORRECTION, CURRENT, DIRECT_OUTCOME, DRAFT, DRAFT_REPLACED,
-    IMPORT, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, RECEIPT, REPLACED, SUBJECT,
+    IMPORT, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, RECEIPT, REPLACED, SUBJECT, UPDATE,
 };
 use super::tags::{APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, PARENT_BARS, REGISTERED};
 
@@ -59,6 +60,10 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
         DirectoryKey::Import(person, area) => {
             let area = area.as_ref().map_or("", |it| it.as_str());
             [&[IMPORT][..], &(!person.0).to_be_bytes(), area.as_bytes()].concat()
+        }
+        DirectoryKey::Update(sequence, area) => {
+            let area = area.as_ref().map_or("", |it| it.as_str());
+            [&[UPDATE][..], &(!*sequence).to_be_bytes(), area.as_bytes()].concat()
         }
         DirectoryKey::Receipt(it) => [&[RECEIPT][..], it.as_bytes()].concat(),
         DirectoryKey::DirectOutcome(it) => [&[DIRECT_OUTCOME][..], it.as_bytes()].concat(),
@@ -104,9 +109,14 @@ pub(in crate::state) fn person(key: &[u8]) -> Option<PersonId> {
 
 /// The first record and the importer's area in the key of an import.
 pub(in crate::state) fn import(key: &[u8]) -> Option<(PersonId, Option<AreaCode>)> {
-    let (person, area) = key.get(1..)?.split_first_chunk()?;
+    number_and_area(key).map(|(person, area)| (PersonId(person), area))
+}
+
+/// Reads the key of an import or an update.
+pub(in crate::state) fn number_and_area(key: &[u8]) -> Option<(u64, Option<AreaCode>)> {
+    let (number, area) = key.get(1..)?.split_first_chunk()?;
     let area = AreaCode::parse(&String::from_utf8_lossy(area)).ok();
-    Some((PersonId(!u64::from_be_bytes(*person)), area))
+    Some((!u64::from_be_bytes(*number), area))
 }
 
 /// Sorts closed move requests latest first. It is its own inverse.

@@ -174,6 +174,8 @@ tags! {
     pub(crate) DIRECT_OUTCOME = 0xc4;
     /// Tag of a guest's stay by first day.
     pub(crate) ARRIVAL = 0xc5;
+    /// Tag of an update from a list.
+    pub(crate) UPDATE = 0xc6;
     /// Tag of open work by locality and queue.
     pub(crate) WORK = 0xd0;
     /// Tag of the country's count of open work.

@@ -1,6 +1,6 @@
 //! Commands about records as such: duplicates, officers, voiding, and persons without one.
 
-use banyan_domain::mistakes::{Amendment, Revision};
+use banyan_domain::mistakes::{Amendment, Revision, UpdateMark};
 use banyan_domain::registers::attachments::{
     AttachmentCommand, AttachmentStep, Hour, ScanFile, ScanFormat, Upload,
 };
@@ -27,12 +27,17 @@ fn amendment() -> impl Strategy<Value = Amendment> {
 
 pub(super) fn revision() -> BoxedStrategy<Revision> {
     let request = (amendment(), (1_u32..).prop_map(VersionNumber));
-    (of(amendment()), of(request), of(pin()), any::<bool>())
-        .prop_map(|(amends, request, entered_under, releases_pin)| Revision {
+    let update = (1_u64.., any::<u64>()).prop_map(|(id, sequence)| UpdateMark {
+        id: ImportId(id.try_into().unwrap()),
+        sequence,
+    });
+    (of(amendment()), of(request), of(pin()), any::<bool>(), of(update))
+        .prop_map(|(amends, request, entered_under, releases_pin, update)| Revision {
             amends,
             request,
             entered_under,
             releases_pin,
+            update,
         })
         .boxed()
 }

@@ -3,10 +3,11 @@
 use std::cmp::Ordering;
 
 use super::overlay::Overlay;
+use super::source::has_same_source;
 use super::{Record, Row};
 use crate::civil::entered::as_entered;
 use crate::person::timeline::Item;
-use crate::{CalendarDate, CommandName, DocumentKind, PersonRef, PersonVersion, Provenance};
+use crate::{CalendarDate, CommandName, DocumentKind, PersonField, PersonRef, PersonVersion, Provenance};
 
 /// Whether some change to an item takes precedence over the row.
 pub(super) fn is_outdated(
@@ -31,7 +32,7 @@ pub(super) fn is_outdated(
             || item.value(&old) != item.value(&new);
         let was_exported = exported.is_some_and(|it| after.version <= it)
             && (row.terms.exported_time).is_none_or(|it| after.provenance.time <= it);
-        if !is_changed || was_exported {
+        if !is_changed || was_exported || is_undone(after, record) {
             return false;
         }
         let repeats = overlay.repeats(item, &before.data) || overlay.repeats(item, &old);
@@ -40,7 +41,7 @@ pub(super) fn is_outdated(
         let is_newer = order == Some(Ordering::Greater);
         match cause_of(after) {
             Cause::Derived => repeats,
-            Cause::Correction if is_from_list(&after.provenance, row) => {
+            Cause::Correction if is_from_list(&after.provenance, row) || has_same_source(&after.provenance, row) => {
                 !is_newer && (repeats || order == Some(Ordering::Less))
             }
             // The date of a form with its own number is that row's own.
@@ -49,6 +50,34 @@ pub(super) fn is_outdated(
             Cause::Correction | Cause::Event => repeats || !is_newer,
         }
     })
+}
+
+/// Whether an update's row describes a dead or missing person as living, and the item says where
+/// or how to reach them.
+pub(super) fn ends_with_death(row: &Row<'_>, record: &Record, item: Item) -> bool {
+    use PersonField::{CurrentResidence, PermanentResidence, TemporaryResidence};
+    let is_whereabouts = matches!(
+        item,
+        Item::Mobile
+            | Item::Email
+            | Item::Field(PermanentResidence | TemporaryResidence | CurrentResidence)
+    );
+    is_whereabouts
+        && row.terms.update.is_some()
+        && record.newest.death.is_some()
+        && row.form.death.is_none()
+}
+
+/// Whether a version belongs to the undo of an update, or was taken back by one. The list can then
+/// be mended and entered again.
+fn is_undone(version: &PersonVersion, record: &Record) -> bool {
+    let undoes = |it: &PersonVersion| {
+        it.revision.update.is_some()
+            && (it.revision.amends).is_some_and(|it| it.event == version.version)
+    };
+    version.revision.update.is_some()
+        && (version.provenance.command == CommandName::RevertEvent
+            || record.versions.iter().any(undoes))
 }
 
 enum Cause {
