@@ -206,6 +206,8 @@ features! {
     UnlinkedDetails: RELEASE_0_5, Enabled;
     /// A record without a PIN can take the one that its person already holds.
     IssuedPinLater: RELEASE_0_5, Enabled;
+    /// Versions name the update from a list that made them, so that it can be undone as a whole.
+    UndoableUpdates: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -16,6 +16,7 @@ mod namesakes;
 mod nation;
 mod overlay;
 mod precision;
+mod source;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -87,6 +88,10 @@ pub struct RowTerms {
     pub is_distinct: bool,
     /// The reason for corrections. `None` if the row may only register.
     pub update: Option<Reason>,
+    /// The office of the officer who updates from the list.
+    pub office: Option<crate::Office>,
+    /// The number that the officer gave the list, a slash and the row's position.
+    pub list_number: Option<crate::DocumentNumber>,
 }
 
 /// Why an officer must decide on a row.
