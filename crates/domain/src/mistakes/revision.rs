@@ -1,7 +1,8 @@
 //! What a version says about mistakes in a history, and which of its events still count.
 
 use crate::{
-    CalendarDate, CommandName, DeathDate, ImportId, Link, LinkEnding, PersonVersion, Pin, VersionNumber,
+    CalendarDate, CommandName, DeathDate, ImportId, Link, LinkEnding, PersonVersion, Pin,
+    VersionNumber,
 };
 
 /// The facts that reversals need. They are empty below feature level 4.

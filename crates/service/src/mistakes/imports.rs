@@ -27,7 +27,10 @@ pub(crate) async fn list_imports(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
-    let (newest, own) = (given(request.cursor).unwrap_or(u64::MAX), context.actor().role.area());
+    let (newest, own) = (
+        given(request.cursor).unwrap_or(u64::MAX),
+        context.actor().role.area(),
+    );
     let read = || match request.updates {
         true => {
             let units = reading.units()?;

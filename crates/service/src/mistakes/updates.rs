@@ -37,7 +37,10 @@ pub(super) fn page(
 
 fn summary(view: &ReadView, id: ImportId) -> Result<Option<v1::ImportSummary>, ViewFault> {
     let term = Term::of_import(id);
-    let (first, others) = (view.first_by_term(&term)?, view.others_by_term(&term, COUNTED_MAX)?);
+    let (first, others) = (
+        view.first_by_term(&term)?,
+        view.others_by_term(&term, COUNTED_MAX)?,
+    );
     let mut entries = Vec::new();
     for person in first.iter().chain(&others).take(SAMPLE_RECORDS) {
         entries.extend(update_entries(view, *person, id)?);

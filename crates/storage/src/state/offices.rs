@@ -23,7 +23,9 @@ use banyan_wire::record::{decode_audit, decode_draft};
 
 use super::batch::Changes;
 use super::records::Records;
-use super::schema::tags::{AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY, UPDATE};
+use super::schema::tags::{
+    AUDIT, AUDIT_BY_OFFICER, BY_AREA, DRAFT, IMPORT, REGISTRAR_ENTRY, UPDATE,
+};
 use super::schema::{self, BACKFILL_KEY, Family, directory, locality_bytes};
 use super::view::{StateView, fault};
 
@@ -129,9 +131,10 @@ impl OfficeWriter {
         for mutation in mutations {
             match mutation {
                 Mutation::AppendAudit(it) => self.0.extend(audit_keys(it)),
-                Mutation::SetDirectory(key @ (DirectoryKey::Import(..) | DirectoryKey::Update(..)), Some(_)) => {
-                    self.0.extend(import_key(&directory::key(key)))
-                }
+                Mutation::SetDirectory(
+                    key @ (DirectoryKey::Import(..) | DirectoryKey::Update(..)),
+                    Some(_),
+                ) => self.0.extend(import_key(&directory::key(key))),
                 Mutation::SetDirectory(
                     key @ DirectoryKey::Draft(DraftKind::Enrollment, _, None),
                     Some(DirectoryValue::Draft(draft)),

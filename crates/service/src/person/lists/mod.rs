@@ -11,7 +11,8 @@ use std::time::Duration;
 use banyan_domain::law::policy::Authorised;
 use banyan_domain::person::RowTerms;
 use banyan_domain::{
-    Actor, AreaCode, CalendarDate, Command, Envelope, ImportId, Office, PersonId, Rejection, Timestamp, ViewFault,
+    Actor, AreaCode, CalendarDate, Command, Envelope, ImportId, Office, PersonId, Rejection,
+    Timestamp, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;

@@ -31,14 +31,22 @@ pub(super) fn revision() -> BoxedStrategy<Revision> {
         id: ImportId(id.try_into().unwrap()),
         sequence,
     });
-    (of(amendment()), of(request), of(pin()), any::<bool>(), of(update))
-        .prop_map(|(amends, request, entered_under, releases_pin, update)| Revision {
-            amends,
-            request,
-            entered_under,
-            releases_pin,
-            update,
-        })
+    (
+        of(amendment()),
+        of(request),
+        of(pin()),
+        any::<bool>(),
+        of(update),
+    )
+        .prop_map(
+            |(amends, request, entered_under, releases_pin, update)| Revision {
+                amends,
+                request,
+                entered_under,
+                releases_pin,
+                update,
+            },
+        )
         .boxed()
 }
 

@@ -7,7 +7,9 @@ use super::source::has_same_source;
 use super::{Record, Row};
 use crate::civil::entered::as_entered;
 use crate::person::timeline::Item;
-use crate::{CalendarDate, CommandName, DocumentKind, PersonField, PersonRef, PersonVersion, Provenance};
+use crate::{
+    CalendarDate, CommandName, DocumentKind, PersonField, PersonRef, PersonVersion, Provenance,
+};
 
 /// Whether some change to an item takes precedence over the row.
 pub(super) fn is_outdated(
@@ -41,7 +43,10 @@ pub(super) fn is_outdated(
         let is_newer = order == Some(Ordering::Greater);
         match cause_of(after) {
             Cause::Derived => repeats,
-            Cause::Correction if is_from_list(&after.provenance, row) || has_same_source(&after.provenance, row) => {
+            Cause::Correction
+                if is_from_list(&after.provenance, row)
+                    || has_same_source(&after.provenance, row) =>
+            {
                 !is_newer && (repeats || order == Some(Ordering::Less))
             }
             // The date of a form with its own number is that row's own.

@@ -92,7 +92,10 @@ impl<C: RowContext> Classifier<'_, C> {
             {
                 continue;
             }
-            let is_outdated = || age::is_outdated(row, record, item, &overlay) || age::ends_with_death(row, record, item);
+            let is_outdated = || {
+                age::is_outdated(row, record, item, &overlay)
+                    || age::ends_with_death(row, record, item)
+            };
             let is_update = row.terms.update.is_some();
             let new = if is_assumed(row, record, field) {
                 let new = is_update.then(|| filled(item, &row.form.data, newest));
