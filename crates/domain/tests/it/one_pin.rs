@@ -13,10 +13,10 @@ use crate::fixtures::{
 
 const PIN: &str = "040190123456";
 
-struct Country<'a> {
-    view: &'a MemoryView,
-    may_read: bool,
-    is_partial: bool,
+pub(crate) struct Country<'a> {
+    pub(crate) view: &'a MemoryView,
+    pub(crate) may_read: bool,
+    pub(crate) is_partial: bool,
 }
 
 impl RowContext for Country<'_> {
@@ -70,6 +70,7 @@ fn form(serial: u64, data: PersonData, number: Numbering) -> Envelope {
         data: data.into(),
         number,
         death: None,
+        assumed: Vec::new(),
     };
     let made = Timestamp(key(serial).made().get() - i64::try_from(serial).unwrap());
     Envelope {

@@ -25,6 +25,7 @@ use crate::law::Rule;
 use crate::law::policy::Resource;
 use crate::legacy::level_1::link_reassignment as legacy;
 use crate::mistakes::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
+use crate::mistakes::rules::reversal::exactness;
 use crate::person::fields::PersonField;
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::Cmnd;
@@ -193,6 +194,7 @@ fn merge(
         return Ok(Err(Rejection::HeldByLink { field }));
     }
     tie(work, &mut theirs, &mut ours, RelationshipRole::KeptRecord);
+    exactness::inherit_task(closed, &mut ours);
     theirs.findings.retain(|flag| flag.duplicate().is_some());
     // A flag against a third record is still open.
     ours.findings.retain(|flag| !theirs.findings.contains(flag));
@@ -254,9 +256,12 @@ fn part(work: &Work<'_>, kept: &PersonVersion, closed: &PersonVersion) -> Decide
         theirs.findings.extend(findings.into_iter().filter(|it| {
             matches!(
                 it.code,
-                crate::FindingCode::VoidRequested | crate::FindingCode::EventsToAssign
+                crate::FindingCode::VoidRequested
+                    | crate::FindingCode::EventsToAssign
+                    | crate::FindingCode::ReversalToCheck
             )
         }));
+        exactness::return_task(work, merged, &mut ours)?;
         put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;
     } else {
         legacy::put_back(work, merged, closed, &mut ours, &mut theirs, &mut others)?;

@@ -204,9 +204,7 @@ fn amend(work: &Work<'_>, event: Event, date: Option<DeathDate>) -> Result<Chang
         event.own().try_for_each(|it| blocked_by(it.closed_by()))?;
     }
     let Some(date) = date else {
-        if !matches!(effect, EventEffect::Void | EventEffect::Death)
-            && !work.has(Feature::CheckedReversals)
-        {
+        if !matches!(effect, EventEffect::Void | EventEffect::Death) {
             event
                 .own()
                 .try_for_each(|it| blocked_by(it.hindered_merge(work)?))?;

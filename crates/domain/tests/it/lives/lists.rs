@@ -1,34 +1,16 @@
 //! A list that knows less than the registry changes nothing.
 
-use banyan_domain::person::{Classifier, Namesakes, RowContext, RowTerms, RowVerdict, inferred};
+use banyan_domain::person::{Classifier, RowTerms, RowVerdict, inferred};
 use banyan_domain::{
-    AreaCode, BirthDate, CalendarDate, Command, CountryCode, FIELDS, Household, IdempotencyKey,
-    MemoryView, Nationalities, Numbering, PersonData, PersonField, PersonName, PersonVersion, Pin,
-    Place, RegisterPerson, RelatedPerson, Relation, Sex, Text, Timestamp, View as _, ViewFault,
-    fold,
+    BirthDate, CalendarDate, Command, CountryCode, FIELDS, Household, IdempotencyKey, MemoryView,
+    Nationalities, Numbering, PersonData, PersonField, PersonName, Pin, Place, RegisterPerson,
+    RelatedPerson, Relation, Sex, Text, Timestamp, View as _, fold,
 };
 
 use super::Verdict;
 use super::town::Town;
 use crate::fixtures::{envelope, person, province};
-
-struct Centre;
-
-impl RowContext for Centre {
-    fn search(
-        &self,
-        _: &PersonName,
-        _: Option<BirthDate>,
-        _: AreaCode,
-        _: usize,
-    ) -> Result<Namesakes, ViewFault> {
-        Ok(Namesakes::default())
-    }
-
-    fn may_read(&self, _: &PersonVersion) -> Result<bool, ViewFault> {
-        Ok(true)
-    }
-}
+use crate::one_pin::Country;
 
 /// Classifies a row of an update that is newer than everything on record.
 pub(crate) fn update(view: &MemoryView, pin: Pin, data: PersonData, terms: RowTerms) -> RowVerdict {
@@ -48,7 +30,16 @@ pub(crate) fn update(view: &MemoryView, pin: Pin, data: PersonData, terms: RowTe
         update: Text::new("a list").ok(),
         ..terms
     };
-    let classifier = Classifier::new(view, Centre, CalendarDate::in_viet_nam(now)).unwrap();
+    let classifier = Classifier::new(
+        view,
+        Country {
+            view,
+            may_read: true,
+            is_partial: false,
+        },
+        CalendarDate::in_viet_nam(now),
+    )
+    .unwrap();
     classifier.classify(&sent, &terms).unwrap().unwrap()
 }
 

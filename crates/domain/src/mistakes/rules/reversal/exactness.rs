@@ -18,7 +18,7 @@ use crate::mistakes::revision::EventEffect;
 use crate::person::rules::findings;
 use crate::{
     Command, CommandName, EventKind, FIELDS, Finding, FindingCode, Link, PersonData, PersonField,
-    PersonId, PersonVersion, ViewFault,
+    PersonId, PersonVersion, VersionNumber, ViewFault,
 };
 
 /// The fields on which no rule decides anything, except what a merge takes.
@@ -43,7 +43,7 @@ struct Since {
 
 impl Since {
     /// `earlier` holds versions whose commands are known to precede the event. Any other command
-    /// in the event's log entry may have followed it.
+    /// in the event's log entry may have followed it, unless both have their place in an update.
     fn read(
         work: &Work<'_>,
         person: PersonId,
@@ -53,7 +53,9 @@ impl Since {
         let versions = work.history(person)?;
         let made = versions.iter().position(|it| is_part_of(it, event));
         let follows = |version: &&PersonVersion| {
+            let marks = version.revision.update.zip(event.revision.update);
             version.provenance.position.index >= event.provenance.position.index
+                && marks.is_none_or(|(own, reverted)| own.sequence >= reverted.sequence)
                 && !earlier.iter().any(|other| is_part_of(version, other))
         };
         Ok(Self {
@@ -278,6 +280,32 @@ fn flag(work: &Work<'_>, change: &mut Change, person: PersonId) -> Result<(), Vi
         next.entered_mut().words = Words::between(&entered.data, &current.data);
         next.findings.push(finding);
         change.also(&current, next, EventKind::KinChanged);
+    }
+    Ok(())
+}
+
+/// The finding of a kept record that stands for the task of a closed one.
+fn inherited() -> Finding {
+    Finding::new(FindingCode::ReversalToCheck, "links.closed_record")
+}
+
+/// Passes the task of a record that a merge closes to the kept one.
+pub(crate) fn inherit_task(closed: &PersonVersion, kept: &mut PersonVersion) {
+    if closed.has_finding(FindingCode::ReversalToCheck) && !kept.findings.contains(&inherited()) {
+        kept.findings.push(inherited());
+    }
+}
+
+/// Takes from a kept record the task that it inherited with the version `merged`.
+pub(crate) fn return_task(
+    work: &Work<'_>,
+    merged: VersionNumber,
+    kept: &mut PersonVersion,
+) -> Result<(), ViewFault> {
+    let finding = inherited();
+    if kept.findings.contains(&finding) {
+        let before = work.version_at(kept.person, VersionNumber(merged.get() - 1))?;
+        (kept.findings).retain(|it| *it != finding || before.findings.contains(it));
     }
     Ok(())
 }
