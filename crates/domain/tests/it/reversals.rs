@@ -107,6 +107,81 @@ fn a_refusal_names_the_event_that_depends_on_the_mistake() {
     assert_eq!(record(&registry, 2).data, first.data);
 }
 
+/// The records that have the task of checking a reversal.
+fn to_check(registry: &Registry) -> Vec<u64> {
+    let tasks = registry.view.tasks().into_iter();
+    let tasks = tasks.filter(|(task, _)| task.kind == TaskKind::ReversalToCheck);
+    let mut persons = Vec::from_iter(tasks.map(|(_, person)| person.get()));
+    persons.sort_unstable();
+    persons
+}
+
+#[test]
+fn an_everyday_reversal_is_exact_and_gives_no_task() {
+    for (mistake, event) in [
+        (
+            "CorrectPerson; pin: $man; name: Tạ Văn Sai",
+            "CorrectPerson",
+        ),
+        (
+            "RecordDeath; pin: $man; died: DECEASED 2026-01-10",
+            "RecordDeath",
+        ),
+        (
+            "RegisterHousehold; pin: $man; place: 40/412/16669",
+            "RegisterHousehold",
+        ),
+        (
+            "EndMarriage; pin: $man; with: $wife; on: 2026-02-01",
+            "EndMarriage; document: COURT_DECISION 1",
+        ),
+    ] {
+        let registry = story(&format!(
+            "{mistake}
+            CorrectPerson; pin: $other; name: Hồ Văn Đinh
+            CorrectPerson; pin: $wife; called: Tí
+            RevertEvent; pin: $man; event: {event}; $second"
+        ));
+        assert_eq!(to_check(&registry), [0; 0], "{mistake}");
+        let before = story("CorrectPerson; pin: $wife; called: Tí");
+        for person in [1, 2] {
+            assert_eq!(record(&registry, person).data, record(&before, person).data);
+        }
+    }
+}
+
+#[test]
+fn a_reversal_after_a_relatives_event_gives_tasks_until_they_are_reviewed() {
+    let mut registry = story(
+        "CorrectPerson; pin: $man; name: Tạ Văn Sai
+        RecordDeath; pin: $wife; died: DECEASED 2026-01-10
+        RevertEvent; pin: $man; event: CorrectPerson",
+    );
+    assert_eq!(to_check(&registry), [1, 2]);
+    enter(
+        &mut registry,
+        "CorrectPerson; pin: $man; called: Tèo
+        CorrectPerson; pin: $wife",
+    );
+    assert_eq!(to_check(&registry), [1]);
+}
+
+#[test]
+fn a_reversal_reopens_the_task_that_its_event_closed() {
+    let mut registry =
+        story("RecordDeath; pin: $other; died: DECEASED 2026-01-10; as: registrar 01");
+    let tasks =
+        |registry: &Registry| Vec::from_iter(registry.view.tasks().iter().map(|it| it.0.kind));
+    let open = tasks(&registry);
+    enter(&mut registry, "CorrectPerson; pin: $other; called: Tí");
+    assert_ne!(tasks(&registry), open);
+    enter(
+        &mut registry,
+        "RevertEvent; pin: $other; event: CorrectPerson",
+    );
+    assert_eq!(tasks(&registry), open);
+}
+
 #[test]
 fn a_refusal_never_advises_taking_back_a_reversal() {
     story(
