@@ -157,19 +157,12 @@ pub fn update_refused() -> v1::Rejected {
     rejected((Code::PersonNotFound, "pin"), cause, message.to_owned())
 }
 
-/// Refuses a row of an update because of another row of its household, whose line may be known.
+/// Refuses a row of an update because of another row of its household.
 #[must_use]
-pub fn household_refused(line: Option<u64>) -> v1::Rejected {
-    let other = line.map_or_else(|| "another row".to_owned(), |it| format!("line {it}"));
-    let message = format!("is not entered, because {other} of the same household is refused");
-    let cause = match line {
-        Some(line) => Cause {
-            arguments: vec![line.to_string()],
-            ..Cause::new("row.household_line", &[])
-        },
-        None => Cause::new("row.household", &[]),
-    };
-    rejected((Code::RowNeedsDecision, ""), cause, message)
+pub fn household_refused() -> v1::Rejected {
+    let message = "is not entered, because another row of the same household is refused";
+    let cause = Cause::new("row.household", &[]);
+    rejected((Code::RowNeedsDecision, ""), cause, message.to_owned())
 }
 
 /// A row's record as it was, with only the values that the row adds, and with those that it
@@ -178,8 +171,11 @@ pub fn household_refused(line: Option<u64>) -> v1::Rejected {
 pub fn stages_of(report: &v1::RowReport) -> Option<[v1::PersonVersion; 3]> {
     let change = report.change.as_ref()?;
     let (before, after) = (change.before.clone()?, change.after.clone()?);
-    let old = read_person_data(before.data.as_ref()?).ok()?;
-    let mut data = read_person_data(after.data.as_ref()?).ok()?;
+    let read = |it: &v1::PersonVersion| read_person_data(it.data.as_ref()?).ok();
+    // A later release may have values that this one cannot read.
+    let Some((old, mut data)) = read(&before).zip(read(&after)) else {
+        return Some([before.clone(), before, after]);
+    };
     for field in report.replaced.iter().flat_map(|it| PersonField::parse(it)) {
         data.copy_field(field, &old);
     }

@@ -49,6 +49,7 @@ mod story;
 mod told;
 mod truth;
 mod unlinked;
+mod updates;
 mod upgrade_law;
 mod wards;
 mod watched;

@@ -1,5 +1,6 @@
 //! Lists updates from lists and their corrections, so that an officer can undo one.
 
+use banyan_domain::engine::Feature;
 use banyan_domain::indexes::Term;
 use banyan_domain::mistakes::update_entries;
 use banyan_domain::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -9,6 +10,16 @@ use banyan_storage::ReadView;
 use banyan_wire::v1;
 
 use super::imports::{COUNTED_MAX, PAGE_IMPORTS, SAMPLE_RECORDS};
+use crate::Service;
+
+impl Service {
+    /// Whether the cluster's feature level gives updates an id. Not part of the stable API.
+    #[must_use]
+    pub fn has_undoable_updates(&self) -> bool {
+        let features = self.read_local(|view| view.features());
+        features.is_ok_and(|it| Feature::UndoableUpdates.is_on(it))
+    }
+}
 
 /// The updates of the offices in an area, from the event sequence `newest` back.
 pub(super) fn page(

@@ -6,10 +6,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use banyan_domain::engine::Feature;
 use banyan_domain::mistakes::{UpdateEntry, update_entries};
 use banyan_domain::person::correction_key;
-use banyan_domain::{Command, Envelope, ImportId, PersonId, RevertEvent, RevertStep, View as _};
+use banyan_domain::{Command, Envelope, ImportId, PersonId, RevertEvent, RevertStep};
 use banyan_storage::ReadView;
 use banyan_wire::household_refused;
 use banyan_wire::v1::batch_answer::Answer;
@@ -87,7 +86,7 @@ impl Run<'_> {
     fn hold(&mut self, at: usize, mut report: Box<v1::RowReport>) {
         report.held = true;
         self.answers[at] = Some(Answer::Outcome(v1::Outcome {
-            result: Some(outcome::Result::Rejected(household_refused(None))),
+            result: Some(outcome::Result::Rejected(household_refused())),
             row: Some(report),
             ..Default::default()
         }));
@@ -143,20 +142,21 @@ impl Run<'_> {
             return Ok(());
         };
         drop(service.open_latest(context).await?);
-        if !Feature::UndoableUpdates.is_on(service.read_local(|view| view.features())?) {
+        if !service.has_undoable_updates() {
             return Ok(());
         }
         let (units, mut kept, mut steps) = (service.units()?, BTreeSet::new(), Vec::new());
         for stray in &strays {
             let row = self.open(stray.at, 0, None)?;
             let person = PersonId(stray.report.person_id);
-            for entry in service.read_local(|view| update_entries(view, person, update))? {
-                kept.extend(entry.has_assigned_pin.then_some(stray.at));
-                if entry.stands {
-                    let envelope = reversal(&row, &entry, update).ok_or_else(misplaced)?;
-                    let envelope = authorise_at_key(units.list(), envelope)?;
-                    steps.push((entry.sequence, stray.at, envelope));
-                }
+            let entries = service.read_local(|view| update_entries(view, person, update))?;
+            if !entries.is_empty() && entries.iter().all(|it| it.has_assigned_pin) {
+                kept.insert(stray.at);
+            }
+            for entry in entries.iter().filter(|it| it.stands) {
+                let envelope = reversal(&row, entry, update).ok_or_else(misplaced)?;
+                let envelope = authorise_at_key(units.list(), envelope)?;
+                steps.push((entry.sequence, stray.at, envelope));
             }
         }
         steps.sort_by_key(|(sequence, ..)| Reverse(*sequence));

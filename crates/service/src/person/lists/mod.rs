@@ -56,8 +56,8 @@ impl Planned {
         let differs = |it: &v1::RecordEffect| {
             (it.before.iter().zip(&it.after)).any(|(old, new)| old.data != new.data)
         };
-        matches!(self.envelope.get().command, Command::AllotPin(_))
-            && self.report.change.iter().any(differs)
+        matches!(self.envelope.get().command.plain(), Command::AllotPin(_))
+            && (self.report.change.iter().any(differs) || !self.report.confirmed.is_empty())
     }
 }
 

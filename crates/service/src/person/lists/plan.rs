@@ -3,10 +3,10 @@
 use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::person::{
-    Classifier, Namesakes, RowClass, RowContext, RowTerms, correction_key,
+    Classifier, Namesakes, RowClass, RowContext, RowTerms, RowVerdict, correction_key,
 };
 use banyan_domain::{
-    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, PersonId, PersonName,
+    Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, ImportId, PersonId, PersonName,
     PersonVersion, UnitsOn, VersionNumber, View as _, ViewFault,
 };
 use banyan_storage::{NameQuery, ReadView};
@@ -172,10 +172,12 @@ impl<'a> Planner<'a> {
         if verdict.is_replay {
             report.set_class(v1::RowClass::New);
         }
-        if let Some(record) = verdict.record.as_ref().filter(|_| terms.update.is_some()) {
-            let household = record.residence.and_then(|it| it.household());
+        if terms.update.is_some() {
+            let residence = (self.member(sent, terms, &verdict)?).and_then(|it| it.residence);
+            let household = residence.and_then(|it| it.household());
             report.household_id = household.map_or(0, |it| it.get());
-            report.deceased = record.death.is_some();
+            report.deceased = verdict.record.iter().any(|it| it.death.is_some());
+            report.undoable = self.update_id(sent).is_some();
         }
         let refusal = match (verdict.record.as_ref(), verdict.class.clone()) {
             (Some(record), RowClass::Changed(data)) if terms.update.is_some() => {
@@ -195,7 +197,7 @@ impl<'a> Planner<'a> {
                         command: Command::AllotPin(allotment),
                         ..sent.clone()
                     };
-                    return Ok(self.submit(envelope, report));
+                    return Ok(self.submit(self.of_update(envelope, sent, terms), report));
                 }
                 let Some(correction) = verdict.correction else {
                     return Ok(outcome(present(Some(&after)), report));
@@ -242,15 +244,50 @@ impl<'a> Planner<'a> {
         Ok(outcome(outcome::Result::Rejected(refusal), report))
     }
 
-    /// Records a row's correction under the officer's office and list, and under the update's id.
-    fn of_update(&self, correction: Envelope, sent: &Envelope, terms: &RowTerms) -> Envelope {
-        let update = match sent.command {
+    /// The record whose household a row belongs to: its own, or if it has none, its head's.
+    fn member(
+        &mut self,
+        sent: &Envelope,
+        terms: &RowTerms,
+        verdict: &RowVerdict,
+    ) -> Result<Option<PersonVersion>, ViewFault> {
+        let (mut record, mut stranger) = (verdict.record.clone(), verdict.stranger);
+        // The classifier refuses a repeated row without looking for its record.
+        if terms.repeats.is_some() {
+            let mut alone = terms.clone();
+            alone.repeats = None;
+            if let Some(found) = self.classifier.classify(sent, &alone)? {
+                self.seen.extend(found.record.iter().map(|it| it.person));
+                self.strangers.extend(found.stranger);
+                (record, stranger) = (found.record, found.stranger);
+            }
+        }
+        let form = sent.command.registration();
+        if record.is_none()
+            && stranger.is_none()
+            && let Some(pin) = form.and_then(|it| it.data.household.as_ref()?.head()?.pin)
+            && let Some(person) = self.caller.view.person_by_pin(&pin)?
+            && let Some(head) = self.caller.view.version(person)?
+            && self.caller.may_read(&head)?
+        {
+            self.seen.push(person);
+            record = Some(head);
+        }
+        Ok(record)
+    }
+
+    fn update_id(&self, sent: &Envelope) -> Option<ImportId> {
+        match sent.command {
             Command::ImportPerson(_, id) if self.has_update_ids => Some(id),
             _ => None,
-        };
+        }
+    }
+
+    /// Records a row's correction under the officer's office and list, and under the update's id.
+    fn of_update(&self, correction: Envelope, sent: &Envelope, terms: &RowTerms) -> Envelope {
         Envelope {
             head: terms.source(&sent.head),
-            command: correction.command.in_update(update),
+            command: correction.command.in_update(self.update_id(sent)),
             ..correction
         }
     }

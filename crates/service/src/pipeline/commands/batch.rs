@@ -18,6 +18,22 @@ pub struct Prepared {
     pub dry_run: bool,
 }
 
+impl Prepared {
+    /// Marks a reversal as part of the undo of an update. Other commands are returned unchanged.
+    pub(super) fn undoing(
+        mut self,
+        units: UnitsOn<'_>,
+        update: Option<ImportId>,
+    ) -> Result<Self, ErrorDetail> {
+        if update.is_some() && self.envelope.get().command.name() == CommandName::RevertEvent {
+            let mut envelope = self.envelope.into_inner();
+            envelope.command = envelope.command.in_update(update);
+            self.envelope = authorise_at_key(units, envelope)?;
+        }
+        Ok(self)
+    }
+}
+
 pub(crate) fn check_size(request: &SubmitBatchRequest) -> Result<(), ErrorDetail> {
     let count = request.submissions.len();
     if (1..=BATCH_COMMANDS_MAX).contains(&count) {
@@ -55,10 +71,7 @@ pub(crate) fn prepare(
     import: Option<ImportId>,
 ) -> Result<Prepared, ErrorDetail> {
     let mut envelope = parse(actor, request, salt)?;
-    envelope.command = match envelope.command.name() {
-        CommandName::RevertEvent => envelope.command.in_update(import),
-        _ => envelope.command.imported_by(import),
-    };
+    envelope.command = envelope.command.imported_by(import);
     Ok(Prepared {
         envelope: authorise_at_key(units, envelope)?,
         dry_run: request.dry_run,

@@ -21,7 +21,7 @@ use banyan_wire::v1::{
 };
 use banyan_wire::v1::{call::Method, command::Kind};
 
-use super::batch::{Batch, check, check_size, prepare, prepare_import};
+use super::batch::{Batch, check, check_size, parse_import, prepare, prepare_import};
 use super::derived_keys::stored_outcome;
 use super::quota::{Registration, is_charged};
 use super::{effects, strangers};
@@ -115,9 +115,11 @@ pub(crate) async fn submit_batch(
     let actor = service.recorded_actor(context)?;
     let salts = service.salts(submissions.len());
     let units = service.units()?;
+    let update = parse_import(&request.import_id).ok().flatten();
+    let update = update.filter(|_| service.has_undoable_updates());
     let parse = || {
         let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
-        Vec::from_iter(prepared)
+        Vec::from_iter(prepared.map(|it| it?.undoing(units.list(), update)))
     };
     let size = Size::Records(submissions.len());
     let mut prepared = service.compute(&actor, size, parse).await;

@@ -216,12 +216,15 @@ impl ReadView {
         mut visit: impl FnMut(PersonVersion) -> bool,
     ) -> Result<(), ViewFault> {
         let (term, mut newest) = (Term::of_import(import), Newest::of(self.reader(), false));
+        let first = self.first_by_term(&term)?;
         if after.is_none()
-            && let Some(first) = self.first_by_term(&term)?
+            && let Some(first) = first
             && !visit(newest.version(first)?)
         {
             return Ok(());
         }
+        // The first record of an update need not have the lowest id.
+        let after = after.filter(|it| Some(*it) != first);
         let next = after.map_or(0, |person| person.get() + 1);
         let [from, until] =
             [next, u64::MAX].map(|id| schema::search::term_key(&term, PersonId(id)));

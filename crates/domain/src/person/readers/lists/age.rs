@@ -57,8 +57,8 @@ pub(super) fn is_outdated(
     })
 }
 
-/// Whether an update's row describes a dead or missing person as living, and the item says where
-/// or how to reach them.
+/// Whether a row describes a dead or missing person as living, and the item says where or how to
+/// reach them.
 pub(super) fn ends_with_death(row: &Row<'_>, record: &Record, item: Item) -> bool {
     use PersonField::{CurrentResidence, PermanentResidence, TemporaryResidence};
     let is_whereabouts = matches!(
@@ -67,10 +67,7 @@ pub(super) fn ends_with_death(row: &Row<'_>, record: &Record, item: Item) -> boo
             | Item::Email
             | Item::Field(PermanentResidence | TemporaryResidence | CurrentResidence)
     );
-    is_whereabouts
-        && row.terms.update.is_some()
-        && record.newest.death.is_some()
-        && row.form.death.is_none()
+    is_whereabouts && record.newest.death.is_some() && row.form.death.is_none()
 }
 
 /// Whether a version belongs to the undo of an update, or was taken back by one. The list can then
