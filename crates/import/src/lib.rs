@@ -8,6 +8,8 @@ pub mod reasons;
 pub mod reforms;
 pub mod table;
 mod undo;
+mod update;
 pub mod values;
 
 pub use undo::{UndoState, UndoStep};
+pub use update::household_batches;

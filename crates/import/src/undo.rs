@@ -1,13 +1,14 @@
 //! Undoes an import: one officer asks to void its untouched records, and another one decides.
+//! Undoes an update in one step, because one officer may take back a correction.
 //!
 //! Each step takes only the records that still need it, so an interrupted one can be repeated.
 
-use banyan_domain::{CommandName, FindingCode, VoidRule};
+use banyan_domain::{CommandName, FindingCode, RevertRule, VoidRule};
 use banyan_wire::v1::{self, Cause, ErrorDetail, command::Kind};
 
 const BATCH_RECORDS: usize = 200;
 
-/// Where an imported record stands.
+/// Where an imported record, or a change that an update made, stands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UndoState {
     /// In force.
@@ -18,6 +19,14 @@ pub enum UndoState {
     Voided,
     /// Merged into another record.
     Merged,
+    /// The update's values are in force.
+    Corrected,
+    /// They have been taken back.
+    Reverted,
+    /// They are in a record that has since been merged or voided.
+    Closed,
+    /// The update gave the record its PIN, which is final.
+    PinAssigned,
 }
 
 impl UndoState {
@@ -36,6 +45,17 @@ impl UndoState {
             Self::Valid
         }
     }
+
+    /// The state of a change that an update made.
+    #[must_use]
+    pub const fn of_entry(entry: &v1::UpdateEntry) -> Self {
+        match (entry.stands, entry.closed, entry.assigned_pin) {
+            (true, false, _) => Self::Corrected,
+            (true, true, _) => Self::Closed,
+            (false, _, true) => Self::PinAssigned,
+            (false, _, false) => Self::Reverted,
+        }
+    }
 }
 
 /// A step of an undo.
@@ -47,6 +67,8 @@ pub enum UndoStep {
     Approve,
     /// Withdraw or decline the request.
     Withdraw,
+    /// Take back the corrections of an update. Send the newest first, under the update's id.
+    Revert,
 }
 
 impl UndoStep {
@@ -57,17 +79,24 @@ impl UndoStep {
             Self::Request => CommandName::RequestVoid,
             Self::Approve => CommandName::VoidRecord,
             Self::Withdraw => CommandName::WithdrawVoid,
+            Self::Revert => CommandName::RevertEvent,
         }
     }
 
-    /// That command for a record.
+    /// That command for a record. `version` is the one that an update's correction made.
     #[must_use]
-    pub fn kind(self, record: v1::VoidRecord) -> Kind {
+    pub fn kind(self, record: v1::VoidRecord, version: u32) -> Kind {
         let record = Box::new(record);
         match self {
             Self::Request => Kind::RequestVoid(record),
             Self::Approve => Kind::ConfirmVoid(record),
             Self::Withdraw => Kind::WithdrawVoid(record),
+            Self::Revert => Kind::RevertEvent(Box::new(v1::RevertEvent {
+                pin: record.pin,
+                version,
+                date: None,
+                reason: record.reason,
+            })),
         }
     }
 
@@ -86,6 +115,7 @@ impl UndoStep {
             Self::Request => Some(Cause::of("void", &VoidRule::AlreadyRequested)),
             Self::Approve => None,
             Self::Withdraw => Some(Cause::of("void", &VoidRule::NotRequested)),
+            Self::Revert => Some(Cause::of("revert", &RevertRule::AlreadyReverted)),
         };
         let mut refusals = Vec::with_capacity(records.len());
         for batch in records.chunks(BATCH_RECORDS) {

@@ -179,6 +179,7 @@ impl<R: BufRead> Collection<R> {
             key_bits,
             form_number,
             origin,
+            stand_in: None,
             content: if faults.is_empty() {
                 repair::command_of(form)
             } else {

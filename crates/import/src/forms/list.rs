@@ -11,7 +11,7 @@ use banyan_wire::field_names;
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
-use super::{Column, Reader, Row, RowFault, Settings};
+use super::{Column, Form, Reader, Row, RowFault, Settings, repair};
 use crate::reasons;
 
 /// The column of an export that holds each record's version and its time, as `NUMBER_TIME`.
@@ -21,6 +21,23 @@ pub(super) const INFERRED_COLUMN: &str = "inferred";
 /// Bounds the memory for a long file. The registry refuses later repeats, but a dry run does not.
 const KEYS_MAX: usize = 1 << 21;
 const HEADS_MAX: usize = 100_000;
+/// The columns that lead to a row's record, each with the value that replaces a faulty one.
+const IDENTITY: [(Column, &str); 14] = [
+    (Column::FormNumber, "X"),
+    (Column::Office, "X"),
+    (Column::Pin, ""),
+    (Column::Cmnd, ""),
+    (Column::FamilyName, "Vô"),
+    (Column::MiddleName, ""),
+    (Column::GivenName, "Danh"),
+    (Column::BirthDate, "1950"),
+    (Column::Sex, "unknown"),
+    (Column::BirthRegistrationProvince, "01"),
+    (Column::PermanentProvince, ""),
+    (Column::PermanentDistrict, ""),
+    (Column::PermanentWard, ""),
+    (Column::PermanentDetail, ""),
+];
 
 /// The state of one list while its rows are read.
 #[derive(Debug, Default)]
@@ -44,8 +61,14 @@ impl List {
         let supplied = settings.supplied.iter();
         let mut numbers = supplied.filter(|it| it.target.column() == Some(Column::FormNumber));
         let number = numbers.find(|it| it.value.contains("{line}"));
+        let mut offices = settings.supplied.iter().filter(|it| {
+            update.is_some()
+                && it.target.column() == Some(Column::Office)
+                && !it.value.contains('{')
+        });
         Self {
             terms: v1::ListRow {
+                office: (offices.next_back()).map_or_else(String::new, |it| it.value.clone()),
                 distinct: is_distinct,
                 update: update.is_some(),
                 reason: update.unwrap_or_default().to_owned(),
@@ -86,8 +109,45 @@ impl List {
                 (row.origin).mark_exported(cells.get(at).map_or("", String::as_str));
             }
             self.describe(&mut row, version);
+            if let Some(form) = reader.last_form.take().filter(|_| row.content.is_err()) {
+                row.stand_in = self.stand_in(&row, &form).map(Box::new);
+            }
             Ok(row)
         }))
+    }
+
+    /// A command with only what identifies a faulty row's person. It counts as a repeated row, so
+    /// that no release enters it.
+    fn stand_in(&self, row: &Row, whole: &Form) -> Option<v1::Command> {
+        let mut form = Form::new();
+        for (column, _) in IDENTITY {
+            form.set(column, whole.get(column));
+        }
+        // One replacement can uncover another fault, such as a ward without its province.
+        let mut command = (0..4).find_map(|_| {
+            let read = repair::command_of(form.clone());
+            for fault in read.as_ref().err().into_iter().flatten() {
+                let faulty = IDENTITY.iter().find(|it| it.0.name() == fault.column);
+                if let Some((column, value)) = faulty {
+                    form.set(*column, value);
+                }
+            }
+            read.ok()
+        })?;
+        mark_as_correction(&mut command);
+        let Some(Kind::RegisterPerson(form)) = &mut command.kind else {
+            return None;
+        };
+        form.row = Some(Box::new(v1::ListRow {
+            numbered_by_position: self.is_position(&row.form_number),
+            repeats: RowKey::Content.into(),
+            ..self.terms.clone()
+        }));
+        Some(command)
+    }
+
+    fn is_position(&self, form_number: &str) -> bool {
+        self.prefix.iter().any(|it| form_number.starts_with(it))
     }
 
     /// Makes a row's command one that the registry classifies.
@@ -96,16 +156,15 @@ impl List {
             return;
         };
         if self.terms.update {
-            // A node that knows no rows then refuses the command instead of registering it.
-            command.set_legal_basis(v1::LegalBasis::Correction);
-            let document = command.document.get_or_insert_default();
-            document.set_kind(v1::DocumentKind::UpdateForm);
+            mark_as_correction(command);
         }
         let Some(Kind::RegisterPerson(form)) = &mut command.kind else {
             return;
         };
         let number = row.form_number.as_str();
-        let by_position = self.prefix.iter().any(|it| number.starts_with(it));
+        let by_position = self.is_position(number);
+        let list = (self.prefix.as_ref()).filter(|_| self.terms.update && !by_position);
+        let list_number = list.map_or_else(String::new, |it| format!("{it}{}", row.line));
         let head_birth_date = form.data.as_ref().and_then(|it| self.head_birth_date(it));
         // Corrections may share one paper, and a row of an export may be a retyped copy.
         let has_number = !by_position && !self.terms.update && self.version_column.is_none();
@@ -145,6 +204,7 @@ impl List {
             assumed_streets: field_names(&row.origin.assumed_streets),
             inferred: field_names(&row.origin.inferred),
             exported: row.origin.is_exported,
+            list_number,
             ..self.terms.clone()
         }));
     }
@@ -163,6 +223,13 @@ impl List {
             .insert(household.number.clone(), data.birth_date?);
         None
     }
+}
+
+/// A node that knows no rows then refuses the command instead of registering it.
+fn mark_as_correction(command: &mut v1::Command) {
+    command.set_legal_basis(v1::LegalBasis::Correction);
+    let document = command.document.get_or_insert_default();
+    document.set_kind(v1::DocumentKind::UpdateForm);
 }
 
 fn parse_version(text: &str) -> Option<(u32, i64)> {

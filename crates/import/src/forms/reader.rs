@@ -44,6 +44,17 @@ pub struct Row {
     pub content: Result<v1::Command, Vec<RowFault>>,
     /// The values that no cell states.
     pub origin: Origin,
+    /// For a faulty row of an update: a command that the registry refuses, and that lets it hold
+    /// back the row's household.
+    pub stand_in: Option<Box<v1::Command>>,
+}
+
+impl Row {
+    /// What an update sends for the row.
+    #[must_use]
+    pub fn command(&self) -> Option<&v1::Command> {
+        self.content.as_ref().ok().or(self.stand_in.as_deref())
+    }
 }
 
 /// Reads rows. One bad line never disturbs its neighbours.
@@ -69,6 +80,8 @@ pub struct Reader<R: BufRead> {
     added: Vec<(String, Target)>,
     /// That of the row which was read last.
     origin: Origin,
+    /// In an update, the form of that row.
+    pub(super) last_form: Option<Form>,
 }
 
 /// What a row of an office's list can take from the rows above it.
@@ -218,6 +231,7 @@ impl<R: BufRead> Reader<R> {
             is_update: false,
             added: Vec::new(),
             origin: Origin::default(),
+            last_form: None,
         })
     }
 
@@ -580,6 +594,7 @@ impl<R: BufRead> Reader<R> {
     fn row(&mut self) -> io::Result<Row> {
         let (form, mut faults) = self.read()?;
         let form_number = form.get(Column::FormNumber).to_owned();
+        self.last_form = self.is_update.then(|| form.clone());
         if self.month_first {
             faults.extend(repair::check_date_order(&form).err().unwrap_or_default());
         }
@@ -610,6 +625,7 @@ impl<R: BufRead> Reader<R> {
             form_number,
             content,
             origin: std::mem::take(&mut self.origin),
+            stand_in: None,
         })
     }
 }

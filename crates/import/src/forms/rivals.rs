@@ -128,6 +128,7 @@ mod tests {
             end_offset: 0,
             key_bits: [0; 10],
             origin: super::super::Origin::default(),
+            stand_in: None,
             form_number: String::new(),
             content: Ok(v1::Command {
                 kind: Some(Kind::RegisterPerson(Box::new(form))),

@@ -176,3 +176,41 @@ fn a_row_reads_the_same_after_resuming_and_from_a_workbook() {
     let book = write_workbook(&header, &[open().cells_at(last.line).unwrap()]).unwrap();
     assert_eq!(read(book, &[]).unwrap(), [last.content]);
 }
+
+fn update_rows(rows: &str) -> Vec<Row> {
+    let supplied = ["office=HT.40", "form_number=DS-1/{line}"];
+    let settings = Settings {
+        supplied: supplied.iter().map(|it| it.parse().unwrap()).collect(),
+        ..Settings::default()
+    };
+    let file = format!("{HEADER},pin,mobile\n{rows}\n");
+    let mut reader = Reader::open(file.as_bytes(), Format::Csv, &settings, &|| false).unwrap();
+    let mut list = List::new(&settings, Some("checked"), false);
+    list.open(&mut reader);
+    Vec::from_iter(std::iter::from_fn(|| list.next(&mut reader)).map(Result::unwrap))
+}
+
+#[test]
+fn an_update_names_the_officers_office_and_list_beside_the_rows_own() {
+    let command = update_rows(&format!("{ROW},,")).remove(0).content.unwrap();
+    let terms = banyan_wire::row_of(&command).unwrap();
+    assert_eq!(
+        [&command.office, &terms.office, &terms.list_number],
+        ["CA.01", "HT.40", "DS-1/2"]
+    );
+}
+
+#[test]
+fn a_faulty_row_of_an_update_has_a_stand_in_that_is_refused() {
+    let undated = ROW.replace("04-05", "04-55");
+    let rows = update_rows(&format!("{ROW},001187000001,12\n{undated},001187000001,"));
+    assert_eq!(rows.len(), 2);
+    for row in rows {
+        assert!(row.content.is_err());
+        let Some(v1::command::Kind::RegisterPerson(form)) = row.stand_in.unwrap().kind else {
+            panic!("no registration");
+        };
+        assert_eq!(form.pin, "001187000001");
+        assert!(form.row.is_some_and(|it| it.update && it.repeats != 0));
+    }
+}
