@@ -123,21 +123,22 @@ pub(crate) struct Import {
     /// Write a blank .xlsx workbook to FILE instead of importing
     #[arg(long, conflicts_with_all = ["dry_run", "offline"])]
     template: bool,
-    /// Office to record as the source of XML, and of rows that name none
+    /// Office to record as the source of XML, of an update, and of rows that name none
     #[arg(long, value_name = "CODE", conflicts_with = "template")]
     office: Option<String>,
     /// Number that identifies the file; forms without a number become NUMBER/1, NUMBER/2 in XML
-    /// and NUMBER/LINE in a table
+    /// and NUMBER/LINE in a table. An update records every row under it
     #[arg(long, value_name = "NUMBER", conflicts_with = "template")]
     document: Option<String>,
     /// Correct the records of the rows' persons; empty cells and outdated values change nothing.
-    /// With --dry-run, only list the differences
+    /// A household changes whole or not at all. With --dry-run, only list the differences
     #[arg(long, requires = "reason", conflicts_with_all = ["offline", "template", "pin_later", "rejected", "progress"])]
     update: bool,
-    /// Instead of importing, list the imports made in your area, with their ids
+    /// Instead of importing, list the imports and updates made in your area, with their ids
     #[arg(long, conflicts_with_all = ["file", "undo", "update", "offline", "template"])]
     list: bool,
-    /// Instead of importing, ask to void this import's untouched records, and list the others
+    /// Instead of importing, ask to void this import's untouched records, or take back this
+    /// update's corrections, and list the others
     #[arg(long, value_name = "ID", value_parser = ImportId::parse, requires_all = ["reason", "office", "document"],
         conflicts_with_all = ["file", "update", "offline", "template"])]
     undo: Option<ImportId>,

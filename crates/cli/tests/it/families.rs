@@ -57,6 +57,8 @@ async fn an_office_works_on_imported_families() {
     an_update_loses_nothing(&desk);
     an_import_is_updated_and_undone(&desk);
     only_a_newer_list_changes_a_corrected_ward_back(&desk);
+    an_update_takes_households_whole_and_is_undone(&desk);
+    an_undo_keeps_the_pin_that_an_update_entered(&desk);
     let verified = desk
         .types("banyan verify --json")
         .ends_with(0)
@@ -356,4 +358,80 @@ fn an_import_is_updated_and_undone(desk: &Desk) {
         .ends_with(0);
     assert_eq!(person(desk, "040080700601")["life_status"], "voided");
     centre(desk, "import list.csv").ends_with(8);
+}
+
+fn undo_update(desk: &Desk, update: &Value, exit: i32) -> Value {
+    let id = update["import_id"].as_str().unwrap();
+    write(desk, &format!("import --undo {id} --reason wrong --json"))
+        .ends_with(exit)
+        .answer("import --undo")
+}
+
+fn an_update_takes_households_whole_and_is_undone(desk: &Desk) {
+    let [head, other, son] = ["040070700801", "040072700802", "040099700803"];
+    let list = |blood: &str, mobile: &str, flags: &str| {
+        let text = format!(
+            "form_number,office,pin,full_name,birth_date,sex,permanent_province,permanent_ward,\
+             household_number,household_relation,blood_group,mobile\n\
+             H1,CA.40,{head},Mai Văn Cả,1970-01-02,male,40,16681,HK81,head,{blood},\n\
+             H2,CA.40,{other},Lữ Văn Lẻ,1972-03-04,male,40,16681,HK82,head,{blood},\n\
+             H3,CA.40,{son},Mai Văn Út,1999-05-06,male,40,16681,HK81,child,{blood},{mobile}\n"
+        );
+        std::fs::write(desk.folder.join("homes.csv"), text).unwrap();
+        write(desk, &format!("import homes.csv {flags}"))
+    };
+    let bloods =
+        || json!([head, other, son].map(|it| person(desk, it)["data"]["blood_group"].clone()));
+    list("A", "", "").ends_with(0);
+
+    // The son's row is faulty, and would not be in his father's batch.
+    let update = "--update --reason retested --batch 1";
+    let partial = list("B", "12", &format!("{update} --json"))
+        .ends_with(8)
+        .answer("import --update");
+    has(&partial["rejects"][0]["reason"], "same household");
+    assert_eq!(partial["rejects"][1]["field"], "mobile");
+    assert_eq!(bloods(), json!(["A", "B", "A"]));
+    assert_eq!(undo_update(desk, &partial, 0)["done"], 1);
+
+    let preview = list("B", "0912345678", &format!("{update} --dry-run"))
+        .ends_with(0)
+        .out;
+    has(&preview, &format!("{son}: replaces"));
+    has(&preview, &format!("{son}: adds"));
+    let whole = list("B", "0912345678", &format!("{update} --json"))
+        .ends_with(0)
+        .answer("import --update");
+    assert_eq!(bloods(), json!(["B", "B", "B"]));
+    let source = &person(desk, other)["provenance"];
+    has(source, "HT.40");
+    has(source, "D1/3");
+    let listed = centre(desk, "import --list --json").answer("import --list");
+    assert_eq!(listed["imports"][0]["id"], whole["import_id"]);
+    for _ in 0..2 {
+        assert_eq!(undo_update(desk, &whole, 0)["done"], 3);
+        assert_eq!(bloods(), json!(["A", "A", "A"]));
+    }
+
+    write(desk, &format!("death register {son} --date 2026-05-06")).ends_with(0);
+    let late = list("A", "0912345679", update).ends_with(0).out;
+    has(&late, "line 4: this person is on record as dead");
+    assert!(person(desk, son)["data"]["mobile"].is_null());
+}
+
+fn an_undo_keeps_the_pin_that_an_update_entered(desk: &Desk) {
+    let pin = "040066700804";
+    let list = |cells: &str, flags: &str| {
+        let text = format!(
+            "form_number,full_name,birth_date,sex,birth_registration_province,pin,blood_group\n\
+             N1,Đàm Văn Muộn,1966-07-08,male,40,{cells}\n"
+        );
+        std::fs::write(desk.folder.join("late.csv"), text).unwrap();
+        write(desk, &format!("import late.csv --json {flags}")).ends_with(0)
+    };
+    list(",A", "--pin-later");
+    let update = list(&format!("{pin},B"), "--update --reason card").answer("import --update");
+    assert_eq!(person(desk, pin)["data"]["blood_group"], "B");
+    has(&undo_update(desk, &update, 8)["kept"][0]["reason"], "final");
+    assert_eq!(person(desk, pin)["data"]["blood_group"], "A");
 }

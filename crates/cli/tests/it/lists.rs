@@ -238,7 +238,10 @@ impl Office<'_> {
             for (path, value) in &resident.newer {
                 assert_eq!(person.pointer(path), Some(value), "{path} of {person}");
             }
-            if !resident.mobile.is_empty() && !resident.newer.contains_key("/data/mobile") {
+            let is_overtaken = ["/data/mobile", "/life_status"]
+                .iter()
+                .any(|it| resident.newer.contains_key(it));
+            if !resident.mobile.is_empty() && !is_overtaken {
                 let mobile = resident.mobile.replacen('0', "+84", 1);
                 assert_eq!(person["data"]["mobile"], mobile, "{person}");
             }

@@ -1,4 +1,4 @@
-//! `banyan import --list`: the imports made in the caller's area.
+//! `banyan import --list`: the imports and updates made in the caller's area.
 
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::v1;
@@ -27,21 +27,24 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
             .list_imports(session.node.as_deref(), request.clone())
             .await?
             .answer;
-        all.extend(page.imports);
+        // A node of release 0.4 answers with imports when it is asked for updates.
+        all.extend((page.imports.into_iter()).filter(|it| it.update == request.updates));
         request.cursor = page.cursor;
-        if page.cursor == 0 {
+        if page.cursor == 0 && std::mem::replace(&mut request.updates, true) {
             break;
         }
     }
+    all.sort_by_key(|it| std::cmp::Reverse(it.time_ms));
     let shape = Shape {
         imports: all.iter().map(ImportSummary::of).collect(),
     };
     global.output().answer(&shape, || {
-        let mut rows = table(["id", "started", "by", "records", "voiding"]);
+        let mut rows = table(["id", "started", "by", "kind", "records", "undo"]);
         for it in &all {
-            let voiding = match (it.void_requested, it.voided) {
+            let undo = match (it.void_requested, it.voided) {
                 (true, _) => "requested",
                 (_, true) => "has void records",
+                _ if it.taken_back => "has reverted records",
                 _ => "",
             };
             let records = format!("{}{}", it.records, if it.more_records { "+" } else { "" });
@@ -49,8 +52,9 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
                 it.id.as_str(),
                 &moment::local(it.time_ms),
                 &it.principal,
+                if it.update { "update" } else { "import" },
                 &records,
-                voiding,
+                undo,
             ]);
         }
         text_of(&rows)

@@ -1,4 +1,7 @@
-//! `banyan import --undo`: voids the records of an import that no office has used since.
+//! `banyan import --undo`: voids the records of an import that no office has used since, or
+//! takes back the corrections of an update.
+
+use std::cmp::Reverse;
 
 use banyan_client::{CallError, Submission, SubmitOptions, new_key};
 use banyan_domain::ImportId;
@@ -20,7 +23,7 @@ use crate::shell::write::check;
 pub(crate) struct Shape {
     dry_run: bool,
     import_id: String,
-    /// `requested`, `voided` or `withdrawn`.
+    /// `requested`, `voided` or `withdrawn`; for an update, `reverted`.
     step: &'static str,
     records: usize,
     /// Records for which this run, or an earlier one, has taken the step.
@@ -37,10 +40,19 @@ struct Kept {
     reason: String,
 }
 
+/// A record that a step applies to.
+struct Open {
+    pin: String,
+    state: UndoState,
+    /// The version that an update's correction made.
+    version: u32,
+}
+
 pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Result<Exit, Failure> {
-    check(&command(import, id, "R1"), Vec::new())?;
-    let session = Session::open(global, Usual::Nobody)?;
-    let (step, done) = match (import.step.approve, import.step.withdraw) {
+    check(&command(import, id, UndoStep::Request, "R1", 0), Vec::new())?;
+    let mut session = Session::open(global, Usual::Nobody)?;
+    session.client = session.client.for_import(id);
+    let (mut step, done) = match (import.step.approve, import.step.withdraw) {
         (true, _) => (UndoStep::Approve, "voided"),
         (_, true) => (UndoStep::Withdraw, "withdrawn"),
         _ => (UndoStep::Request, "requested"),
@@ -51,28 +63,41 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
         step: done,
         ..Shape::default()
     };
-    let open = list(&session, step, &mut shape).await?;
+    let (mut open, entries) = list(&session, step, &mut shape).await?;
     if shape.records == 0 {
         return Err(Failure::new(
             Exit::NotFound,
-            "no record that you may list was made by this import",
+            "no record that you may list was made by this import, or changed by this update",
         ));
+    }
+    if !entries.is_empty() {
+        if step != UndoStep::Request {
+            return Err(Failure::usage(
+                "this is an update, which one officer undoes: omit --approve and --withdraw",
+            ));
+        }
+        (step, shape.step) = (UndoStep::Revert, "reverted");
+        open = corrections(entries, &mut shape);
     }
     let send = |commands| submit(&session, import.dry_run, commands);
     let kept = step
-        .take(&open, |(pin, _)| command(import, id, pin), send)
+        .take(
+            &open,
+            |it| command(import, id, step, &it.pin, it.version),
+            send,
+        )
         .await?;
     shape.done += open.len() - kept.len();
-    let is_requested = |at: usize| open[at].1 == UndoState::Requested;
+    let is_requested = |at: usize| open[at].state == UndoState::Requested;
     shape.already_requested = (0..open.len()).filter(|at| is_requested(*at)).count()
         - kept.iter().filter(|it| is_requested(it.0)).count();
     shape
         .kept
         .extend(kept.into_iter().map(|(at, refusal)| Kept {
-            pin: open[at].0.clone(),
+            pin: open[at].pin.clone(),
             reason: refusal.message,
         }));
-    global.output().answer(&shape, || text(import, &shape));
+    global.output().answer(&shape, || text(step, &shape));
     Ok(if shape.kept.is_empty() {
         Exit::Done
     } else {
@@ -80,12 +105,13 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
     })
 }
 
-/// Returns the import's open records, and accounts for the closed ones.
+/// Returns an import's open records, and accounts for the closed ones. Of an update, returns the
+/// entries instead.
 async fn list(
     session: &Session,
     step: UndoStep,
     shape: &mut Shape,
-) -> Result<Vec<(String, UndoState)>, Failure> {
+) -> Result<(Vec<Open>, Vec<v1::UpdateEntry>), Failure> {
     let mut scan = session.client.scan_persons(
         None,
         v1::ScanPersonsRequest {
@@ -99,9 +125,13 @@ async fn list(
             ..Default::default()
         },
     );
-    let mut open = Vec::new();
+    let (mut open, mut entries) = (Vec::new(), Vec::new());
     while let Some(page) = scan.next().await? {
         shape.records += page.answer.persons.len();
+        if !page.answer.update_entries.is_empty() {
+            entries.extend(page.answer.update_entries);
+            continue;
+        }
         for person in page.answer.persons {
             let state = UndoState::of(&person);
             let pin = if person.pin.is_empty() {
@@ -111,7 +141,11 @@ async fn list(
             };
             let reason = match state {
                 UndoState::Valid | UndoState::Requested => {
-                    open.push((pin, state));
+                    open.push(Open {
+                        pin,
+                        state,
+                        version: 0,
+                    });
                     continue;
                 }
                 UndoState::Voided if step != UndoStep::Withdraw => {
@@ -119,23 +153,51 @@ async fn list(
                     continue;
                 }
                 UndoState::Voided => "the record is void",
-                UndoState::Merged => "the record was merged into another",
+                _ => "the record was merged into another",
             };
             let reason = reason.to_owned();
             shape.kept.push(Kept { pin, reason });
         }
     }
-    Ok(open)
+    Ok((open, entries))
 }
 
-fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
+/// Returns an update's corrections that can be taken back, newest first, and accounts for the rest.
+fn corrections(mut entries: Vec<v1::UpdateEntry>, shape: &mut Shape) -> Vec<Open> {
+    entries.sort_by_key(|it| Reverse(it.sequence));
+    let mut open = Vec::new();
+    for entry in entries {
+        let (state, version, pin) = (UndoState::of_entry(&entry), entry.version, entry.pin);
+        let reason = match state {
+            UndoState::Corrected => {
+                open.push(Open {
+                    pin,
+                    state,
+                    version,
+                });
+                continue;
+            }
+            UndoState::PinAssigned => "the update assigned this PIN, which is final",
+            UndoState::Closed => "the record has since been merged or voided",
+            _ => {
+                shape.done += 1;
+                continue;
+            }
+        };
+        let reason = reason.to_owned();
+        shape.kept.push(Kept { pin, reason });
+    }
+    open
+}
+
+fn command(import: &Import, id: ImportId, step: UndoStep, pin: &str, version: u32) -> v1::Command {
     let text = |flag: &Option<String>| flag.clone().unwrap_or_default();
     let record = v1::VoidRecord {
         pin: pin.to_owned(),
         reason: text(&import.reason),
         import_id: id.to_string(),
     };
-    let ((basis, document), kind) = import.step.command(record);
+    let ((basis, document), _) = import.step.command(record.clone());
     v1::Command {
         office: text(&import.office),
         legal_basis: basis.into(),
@@ -144,7 +206,7 @@ fn command(import: &Import, id: ImportId, pin: &str) -> v1::Command {
             number: text(&import.document),
             issued: None,
         }),
-        kind: Some(kind),
+        kind: Some(step.kind(record, version)),
     }
 }
 
@@ -188,7 +250,7 @@ pub(super) async fn submit(
     batch.answers.into_iter().map(refusal).collect()
 }
 
-fn text(import: &Import, shape: &Shape) -> String {
+fn text(taken: UndoStep, shape: &Shape) -> String {
     let Shape {
         records,
         done,
@@ -199,7 +261,7 @@ fn text(import: &Import, shape: &Shape) -> String {
         "{records} records: {done} {step}, {} kept.",
         shape.kept.len()
     );
-    if import.step.is_request() && shape.already_requested > 0 {
+    if taken == UndoStep::Request && shape.already_requested > 0 {
         text += &format!(
             " For {} of them, an earlier request already awaits approval and is unchanged.",
             shape.already_requested
@@ -213,11 +275,11 @@ fn text(import: &Import, shape: &Shape) -> String {
         kept.add_rows(shape.kept.iter().map(|it| [&it.pin, &it.reason]));
         text += &format!("\n{}", text_of(&kept));
     }
-    if import.step.is_request() && *done > 0 {
+    if taken == UndoStep::Request && *done > 0 {
         text += "\nThe records stay valid until another officer, of the centre, repeats this with --approve.\n\
                  To fix wrong values, use --update instead.";
     }
-    if !import.step.withdraw && *done > 0 {
+    if matches!(taken, UndoStep::Request | UndoStep::Approve) && *done > 0 {
         text += "\nFrom feature level 4, both officers thereby approve that each PIN may be registered again for\n\
                  the same person: the same name, birth date and sex, and no other parents.";
     }
