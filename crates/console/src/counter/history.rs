@@ -149,6 +149,9 @@ pub(super) fn provenance(
         @if let Some(id) = source.reason.strip_prefix("import ").filter(|_| source.command == "RegisterPerson") {
             p { a href={ "/console/import/" (id) } { (page.t("import.source")) } }
         } @else if upgrade.is_none() && !source.reason.is_empty() { p { (page.t("field.reason")) ": " (source.reason) } }
+        @if let Some(revision) = version.revision.as_ref().filter(|it| !it.update_id.is_empty()) {
+            p { a href={ "/console/import/" (revision.update_id) } { (page.t("import.one_update")) } }
+        }
     }
 }
 

@@ -13,10 +13,11 @@ use banyan_io::expansion;
 use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
+use banyan_wire::stages_of;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
 use maud::{Markup, html};
 
-use super::upload::{BYTES_MAX, Source, Stop, Upload};
+use super::upload::{BYTES_MAX, Source, Stop, Upload, households};
 use super::{columns, workbooks};
 use crate::counter::OFFICES;
 use crate::failure::is_temporary;
@@ -34,6 +35,8 @@ enum Status {
     Accepted,
     /// The row's new values are entered.
     Corrected,
+    /// The same, and the record loses a value.
+    Replaced,
     /// The person is registered, and the row has nothing new.
     Replayed,
     Rejected,
@@ -41,6 +44,15 @@ enum Status {
 
 /// A row's status, with its faults or findings.
 type Verdict = (Status, Vec<String>);
+
+/// What the registry says of a batch.
+struct Answers {
+    verdicts: Vec<Verdict>,
+    /// In an update, each row's household, or 0.
+    households: Vec<u64>,
+    queried: u64,
+    as_of: Option<v1::AsOf>,
+}
 
 /// Reads a file on a blocking thread, after the uploads that came earlier.
 async fn parse<T: Send + 'static>(
@@ -112,18 +124,25 @@ pub(super) async fn step(State(console): State<Console>, page: Page, parts: Mult
     // The preview fixes the keys' timestamp for all batches and their retries.
     let made = Timestamp(input.get("made").parse().unwrap_or_else(|_| page.now_ms()));
     let id = import_id(&upload.hash, made);
-    let (verdicts, queried, as_of) =
-        submit(&page, &upload, (made, id), input.get("step") != "import").await?;
+    // An update of several batches starts with a dry run, to keep each household in one batch.
+    let is_survey = input.checked("update")
+        && !is_preview
+        && !input.checked("surveyed")
+        && upload.total > BATCH_ROWS as u64;
+    let dry_run = is_survey || input.get("step") != "import";
+    let answers = submit(&page, &upload, (made, id), dry_run).await?;
     fragment(html! {
         (ui::hidden("made", &made.get().to_string()))
-        @if let Some(stale) = layout::stale_warning(&page, as_of.as_ref()) {
+        @if let Some(stale) = layout::stale_warning(&page, answers.as_of.as_ref()) {
             .notice.warn role="status" { (stale) }
         }
         @if is_preview {
             (columns::controls(&page, &input, &header))
-            (preview(&page, &upload, &verdicts))
+            (preview(&page, &input, &upload, &answers.verdicts))
+        } @else if is_survey {
+            (survey(&page, &input, upload.total, &answers.households))
         } @else {
-            (progress(&page, &input, (&upload, id), &verdicts, queried))
+            (progress(&page, &input, (&upload, id), &answers.verdicts, answers.queried))
         }
     })
 }
@@ -134,7 +153,7 @@ async fn submit(
     Upload { rows, .. }: &Upload,
     (made, id): (Timestamp, ImportId),
     dry_run: bool,
-) -> Result<(Vec<Verdict>, u64, Option<v1::AsOf>), ErrorDetail> {
+) -> Result<Answers, ErrorDetail> {
     let submission = |row: &Row| {
         let idempotency_key = IdempotencyKey::new(made, row.key_bits)
             .as_bytes()
@@ -142,7 +161,7 @@ async fn submit(
             .into();
         Some(v1::SubmitRequest {
             idempotency_key,
-            command: Some(row.content.clone().ok()?),
+            command: Some(row.command()?.clone()),
             dry_run,
             hint_leader: false,
             queue: false,
@@ -162,7 +181,13 @@ async fn submit(
             .await?;
     }
     let (mut answers, mut queried) = (response.answers.into_iter(), 0);
+    let mut households = Vec::new();
     let verdict = |row: &Row| {
+        let answer = row.command().and_then(|_| answers.next()?.answer);
+        households.push(match &answer {
+            Some(Answer::Outcome(it)) => it.row.as_ref().map_or(0, |it| it.household_id),
+            _ => 0,
+        });
         if let Err(faults) = &row.content {
             return Ok((
                 Status::Rejected,
@@ -172,7 +197,7 @@ async fn submit(
                     .collect(),
             ));
         }
-        let (result, report) = match answers.next().and_then(|it| it.answer) {
+        let (result, report) = match answer {
             Some(Answer::Outcome(mut outcome)) => {
                 let report = outcome.row.take().unwrap_or_default();
                 queried += u64::from(report.queried);
@@ -193,29 +218,32 @@ async fn submit(
         }
     };
     let verdicts: Result<_, _> = rows.iter().map(verdict).collect();
-    Ok((verdicts?, queried, response.as_of))
+    Ok(Answers {
+        verdicts: verdicts?,
+        households,
+        queried,
+        as_of: response.as_of,
+    })
 }
 
 fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {
     let status = match report.class() {
         v1::RowClass::Same | v1::RowClass::Stale => Status::Replayed,
-        v1::RowClass::Changed => Status::Corrected,
+        v1::RowClass::Changed if report.replaced.is_empty() => Status::Corrected,
+        v1::RowClass::Changed => Status::Replaced,
         _ => Status::Accepted,
     };
     let mut remarks = Vec::new();
-    if let Some((before, after)) = report
-        .change
-        .as_ref()
-        .and_then(|it| it.before.as_ref().zip(it.after.as_ref()))
-    {
-        let rows = person::rows(page, before)
-            .into_iter()
-            .zip(person::rows(page, after));
-        let changed = rows.filter(|(old, new)| old != new);
-        let or_dash = |text: String| if text.is_empty() { "—".into() } else { text };
-        remarks.extend(changed.map(|((label, old), (_, new))| {
-            format!("{label}: {} → {}", or_dash(old), or_dash(new))
-        }));
+    if report.deceased {
+        remarks.push(page.t("import.deceased").to_owned());
+    }
+    if let Some([before, added, after]) = stages_of(report) {
+        remarks.extend(changes(page, "import.replaces", &added, &after));
+        remarks.extend(changes(page, "import.adds", &before, &added));
+    }
+    if !report.confirmed.is_empty() {
+        let fields = page.language.fields(&report.confirmed);
+        remarks.push(page.tf("import.confirms", &[&fields]));
     }
     if !report.outdated.is_empty() {
         remarks.push(page.tf(
@@ -230,6 +258,25 @@ fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verd
             .map(|it| person::finding_text(page, it)),
     );
     (status, remarks)
+}
+
+/// The differences between two versions, in the message `key`.
+fn changes(
+    page: &Page,
+    key: &'static str,
+    before: &v1::PersonVersion,
+    after: &v1::PersonVersion,
+) -> Option<String> {
+    let rows = person::rows(page, before)
+        .into_iter()
+        .zip(person::rows(page, after));
+    let changed = rows.filter(|(old, new)| old != new);
+    let or_dash = |text: String| if text.is_empty() { "—".into() } else { text };
+    let texts =
+        Vec::from_iter(changed.map(|((label, old), (_, new))| {
+            format!("{label}: {} → {}", or_dash(old), or_dash(new))
+        }));
+    (!texts.is_empty()).then(|| page.tf(key, &[&texts.join("; ")]))
 }
 
 fn in_column(page: &Page, column: &str, text: String) -> String {
@@ -271,6 +318,7 @@ fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
             Status::Accepted if remarks.is_empty() => span.tag.good { (page.t("import.valid")) },
             Status::Accepted => span.tag.warn { (page.t("import.doubtful")) },
             Status::Corrected => span.tag.warn { (page.t("import.changes")) },
+            Status::Replaced => span.tag.bad { (page.t("import.replacing")) },
             Status::Replayed => span.tag { (page.t("import.replayed")) },
             Status::Rejected => span.tag.bad { (page.t("import.rejected")) },
         }
@@ -278,7 +326,27 @@ fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
     }
 }
 
-fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
+fn start_button(page: &Page, input: &Input) -> Markup {
+    let label = match input.checked("update") {
+        true => "import.start_update",
+        false => "import.start",
+    };
+    html! { button.button name="step" value="import" { (page.t(label)) } }
+}
+
+fn survey(page: &Page, input: &Input, total: u64, found: &[u64]) -> Markup {
+    let all = [&households(input)[..], found].concat();
+    let done = all.len() as u64;
+    html! {
+        h2 { (page.t("import.running")) }
+        p { label { (page.t("import.surveying")) progress value=(done) max=(total) {} } }
+        (ui::hidden("households", &ui::join(" ", all.iter().map(u64::to_string))))
+        @if done >= total { (ui::hidden("surveyed", "on")) }
+        button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }
+    }
+}
+
+fn preview(page: &Page, input: &Input, upload: &Upload, verdicts: &[Verdict]) -> Markup {
     let title = page.tf(
         "import.first_rows",
         &[&upload.rows.len(), &page.number(upload.total)],
@@ -310,7 +378,7 @@ fn preview(page: &Page, upload: &Upload, verdicts: &[Verdict]) -> Markup {
         @if !upload.notes.is_empty() { .notice.warn { ul { @for note in &upload.notes { li { (page.language.reason_text(note)) } } } } }
         (ui::table(&title, &heads.map(|key| page.t(key)), rows))
         .actions {
-            button.button name="step" value="import" { (page.t("import.start")) }
+            (start_button(page, input))
             button.button.secondary name="step" value="check" { (page.t("import.check")) }
         }
     }
@@ -324,9 +392,12 @@ fn progress(
     queried: u64,
 ) -> Markup {
     let queried = u64::from(input.number::<u32>("queried")) + queried;
-    let sum = |name: &str, status: Status| {
+    let sum = |name: &str, statuses: &[Status]| {
         u64::from(input.number::<u32>(name))
-            + verdicts.iter().filter(|it| it.0 == status).count() as u64
+            + verdicts
+                .iter()
+                .filter(|it| statuses.contains(&it.0))
+                .count() as u64
     };
     let done = u64::from(input.number::<u32>("done")) + verdicts.len() as u64;
     let (is_check, finished) = (input.get("step") == "check", done >= upload.total);
@@ -337,27 +408,35 @@ fn progress(
         (false, true) => "import.valid",
         (false, false) => "import.imported",
     };
-    let status = if is_update {
-        Status::Corrected
-    } else {
-        Status::Accepted
+    let (statuses, open, can_open) = match is_update {
+        true => (
+            vec![Status::Corrected, Status::Replaced],
+            "import.open_update",
+            page.service().has_undoable_updates(),
+        ),
+        false => (
+            vec![Status::Accepted],
+            "import.open",
+            page.service().has_level_three(),
+        ),
     };
     let counts = [
-        ("imported", entered, sum("imported", status)),
+        ("imported", entered, sum("imported", &statuses)),
         (
             "replayed",
             "import.replayed",
-            sum("replayed", Status::Replayed),
+            sum("replayed", &[Status::Replayed]),
         ),
         (
             "rejected",
             "import.rejected",
-            sum("rejected", Status::Rejected),
+            sum("rejected", &[Status::Rejected]),
         ),
     ];
     let title = match (finished, is_check) {
         (false, _) => "import.running",
         (true, true) => "import.checked",
+        (true, false) if is_update => "import.update_finished",
         (true, false) => "import.finished",
     };
     html! {
@@ -367,15 +446,16 @@ fn progress(
         @if !finished {
             (ui::hidden("done", &done.to_string()))
             (ui::hidden("queried", &queried.to_string()))
+            @for name in ["households", "surveyed"] { (ui::hidden(name, input.get(name))) }
             @for (name, _, count) in counts { (ui::hidden(name, &count.to_string())) }
             button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }
         } @else {
             @let [imported, _, rejected] = counts.map(|it| it.2);
             .actions {
-                @if is_check { button.button name="step" value="import" { (page.t("import.start")) } }
+                @if is_check { (start_button(page, input)) }
                 @if rejected > 0 { button.button.secondary name="step" value="rejects" { (page.t("import.download_rejects")) } }
-                @if !is_check && !is_update && imported > 0 && page.service().has_level_three() {
-                    a.button.secondary href=(super::path(id)) { (page.t("import.open")) }
+                @if !is_check && imported > 0 && can_open {
+                    a.button.secondary href=(super::path(id)) { (page.t(open)) }
                 }
             }
             @if queried > 0 { p { (page.tf("import.queried", &[&page.number(queried)])) } }

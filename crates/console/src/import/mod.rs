@@ -1,4 +1,4 @@
-//! Importing a file of forms, and listing and undoing imports.
+//! Importing a file of forms or updating from one, and listing and undoing both.
 
 mod batch;
 mod columns;
@@ -31,6 +31,7 @@ pub(crate) const GROUP: Group = Group {
 fn routes() -> Router<Console> {
     Router::new()
         .route("/console/import", get(start::show).merge(post(batch::step)))
+        .route("/console/import/update", get(start::update))
         .route("/console/import/template", get(workbooks::template))
         .route("/console/import/list", get(list::imports))
         .route("/console/import/{id}", get(list::records))
@@ -44,6 +45,7 @@ fn path(id: impl std::fmt::Display) -> String {
 fn tabs(page: &Page) -> Markup {
     let tabs = [
         ("import.new", "/console/import"),
+        ("import.update", "/console/import/update"),
         ("import.list", "/console/import/list"),
     ];
     ui::page_tabs(page, "import.nav", &tabs)

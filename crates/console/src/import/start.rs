@@ -1,4 +1,4 @@
-//! The page on which a file and its options are chosen.
+//! The pages on which a file and its options are chosen.
 
 use maud::html;
 
@@ -8,8 +8,16 @@ use crate::form::{Field, own_place};
 use crate::{Input, Page, Reply, ui};
 
 pub(super) async fn show(page: Page) -> Reply {
+    render(&page, false)
+}
+
+pub(super) async fn update(page: Page) -> Reply {
+    render(&page, true)
+}
+
+fn render(page: &Page, is_update: bool) -> Reply {
     page.require(OFFICES)?;
-    let field = |field: Field| field.render(&page, &Input::default(), None);
+    let field = |field: Field| field.render(page, &Input::default(), None);
     let text = |name, label, hint| field(Field::text(name, label).optional().hint(hint));
     let heads = [
         "import.line",
@@ -23,22 +31,26 @@ pub(super) async fn show(page: Page) -> Reply {
         ("1979".to_owned(), page.t("import.codes_1979").to_owned()),
     ];
     let body = html! {
-        (super::tabs(&page))
-        p.lead { (page.t("import.lead")) " " a href="/console/import/template" { (page.t("import.template")) } }
+        (super::tabs(page))
+        @if is_update { p.lead { (page.t("import.update_lead")) } }
+        @else { p.lead { (page.t("import.lead")) " " a href="/console/import/template" { (page.t("import.template")) } } }
         noscript { p.notice.warn { (page.t("import.needs_script")) } }
-        form id="import" method="post" enctype="multipart/form-data" data-bytes-max=(BYTES_MAX) data-too-large=(page.t("import.too_large")) {
+        form id="import" method="post" action="/console/import" enctype="multipart/form-data" data-bytes-max=(BYTES_MAX) data-too-large=(page.t("import.too_large")) {
             .card {
                 (field(Field::file("file", "import.file").hint("import.file_hint")))
+                @if is_update {
+                    (ui::hidden("update", "on"))
+                    (field(Field::text("list", "import.list_number").hint("import.update_number_hint")))
+                    (field(Field::text("reason", "field.reason").hint("import.reason_hint")))
+                }
                 details.narrow id="import-options" {
                     summary { (page.t("import.options")) }
-                    (text("list", "import.list_number", "import.list_number_hint"))
+                    @if !is_update { (text("list", "import.list_number", "import.list_number_hint")) }
                     (field(Field::date("issued", "import.list_date").optional()))
                     (text("sheet", "import.sheet", "import.sheet_hint"))
                     (text("encoding", "import.encoding", "import.encoding_hint"))
-                    @if own_place(&page).is_some() { (field(Field::check("local", "import.local"))) }
-                    (field(Field::check("update", "import.update")))
-                    (text("reason", "field.reason", "import.reason_hint"))
-                    (field(Field::check("distinct", "import.distinct")))
+                    @if own_place(page).is_some() { (field(Field::check("local", "import.local"))) }
+                    @if !is_update { (field(Field::check("distinct", "import.distinct"))) }
                     (field(Field::check("hidden_rows", "import.hidden_rows")))
                     (field(Field::select("ethnic_codes", "import.ethnic_codes", numberings).optional()))
                 }
@@ -53,5 +65,10 @@ pub(super) async fn show(page: Page) -> Reply {
             }
         }
     };
-    Ok(page.render(page.t("import.title"), body))
+    let title = if is_update {
+        "import.update"
+    } else {
+        "import.title"
+    };
+    Ok(page.render(page.t(title), body))
 }

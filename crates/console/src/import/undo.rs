@@ -1,4 +1,4 @@
-//! The forms that take the steps of undoing an import.
+//! The forms that take the steps of undoing an import or an update.
 
 use axum::extract::Path;
 use banyan_import::{UndoState as State, UndoStep};
@@ -22,7 +22,7 @@ pub(super) struct Step {
     undo: UndoStep,
 }
 
-pub(super) static STEPS: [Step; 3] = [
+pub(super) static STEPS: [Step; 4] = [
     Step {
         path: "undo",
         title: "import.undo",
@@ -47,6 +47,14 @@ pub(super) static STEPS: [Step; 3] = [
         lead: "import.withdraw_lead",
         undo: UndoStep::Withdraw,
     },
+    Step {
+        path: "revert",
+        title: "import.revert",
+        roles: OFFICES,
+        from: State::Corrected,
+        lead: "import.revert_lead",
+        undo: UndoStep::Revert,
+    },
 ];
 
 /// The records that a step leaves as they are, each with the cause.
@@ -63,6 +71,7 @@ pub(super) async fn form(
         .ok_or(Failure::NotFound)?;
     page.require(step.roles)?;
     let (mut records, is_large) = list::read(&page, &id).await?;
+    let has_final_pins = records.iter().any(|it| it.state == State::PinAssigned);
     records.retain(|it| it.state == step.from);
     if is_large || records.is_empty() {
         return Ok(ui::redirect(&super::path(&id)));
@@ -71,13 +80,14 @@ pub(super) async fn form(
     let mut fields = vec![Field::text("reason", "field.reason")];
     fields.extend(source_fields(&page, step.undo.command(), &mut input));
     let may_return = page.service().has_reversals();
-    let pins = if may_return {
-        "import.pins_return"
-    } else {
-        "import.pins_stay"
+    let pins = match step.undo {
+        UndoStep::Withdraw => None,
+        UndoStep::Revert => has_final_pins.then_some("import.pins_final"),
+        _ if may_return => Some("import.pins_return"),
+        _ => Some("import.pins_stay"),
     };
     let intro = html! {
-        p.lead { (page.t(step.lead)) @if step.undo != UndoStep::Withdraw { " " (page.t(pins)) } }
+        p.lead { (page.t(step.lead)) @if let Some(pins) = pins { " " (page.t(pins)) } }
         (list::requests(&records))
     };
     let mut form = Form::new(step.title, fields).intro(intro);
@@ -92,13 +102,13 @@ pub(super) async fn form(
         };
         v1::Command {
             office: page.office(),
-            ..input.command(step.undo.kind(void))
+            ..input.command(step.undo.kind(void, record.version))
         }
     };
     if matches!(input.get("step"), "review" | "check")
         || input.get("step") == "confirm" && page.is_replay()
     {
-        match send(&page, step.undo, &records, &command, true).await {
+        match send(&page, &id, step.undo, &records, &command, true).await {
             Ok(kept) if kept.len() == records.len() => {
                 return Ok(form.refused(&page, &input, &kept[0].1).await);
             }
@@ -108,7 +118,7 @@ pub(super) async fn form(
     }
     form.confirm(&page, &input).await?;
     Ok(
-        match send(&page, step.undo, &records, &command, false).await {
+        match send(&page, &id, step.undo, &records, &command, false).await {
             Ok(_) => ui::redirect(&super::path(&id)),
             Err(detail) => {
                 form.refuse_if(true, "import.interrupted")
@@ -121,13 +131,14 @@ pub(super) async fn form(
 
 async fn send<'a>(
     page: &Page,
+    id: &str,
     step: UndoStep,
     records: &'a [Record],
     command: &(dyn Fn(&Record) -> v1::Command + Sync),
     dry_run: bool,
 ) -> Result<Kept<'a>, ErrorDetail> {
     let kept = step
-        .take(records, command, |it| submit(page, it, dry_run))
+        .take(records, command, |it| submit(page, id, it, dry_run))
         .await?;
     Ok(kept
         .into_iter()
@@ -138,6 +149,7 @@ async fn send<'a>(
 /// Returns the refusal of each command, if it has one.
 async fn submit(
     page: &Page,
+    id: &str,
     commands: Vec<v1::Command>,
     dry_run: bool,
 ) -> Result<Vec<Option<ErrorDetail>>, ErrorDetail> {
@@ -150,7 +162,7 @@ async fn submit(
     let request = v1::SubmitBatchRequest {
         submissions: commands.into_iter().map(submission).collect(),
         hint_leader: dry_run,
-        ..Default::default()
+        import_id: id.to_owned(),
     };
     let answers = match dry_run {
         true => page.serve(request).await?.answers,

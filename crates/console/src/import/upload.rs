@@ -5,6 +5,7 @@ use std::path::Path;
 use axum::body::Bytes;
 use banyan_domain::values::FaultReason;
 use banyan_import::forms::{Column, Format, List, OpenFault, Reader, Rivals, Row, Settings};
+use banyan_import::household_batches;
 use banyan_import::table::Options;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
@@ -144,9 +145,26 @@ impl Source {
         }
     }
 
-    /// Keeps `count` rows after those that are done.
+    /// The positions of about `count` rows after those that are done or surveyed.
+    fn next_batch(&self, count: usize) -> Vec<usize> {
+        let (households, done) = (households(&self.input), self.input.number::<u16>("done"));
+        let mut skip = usize::from(done);
+        if !self.input.checked("surveyed") {
+            skip += households.len();
+            return Vec::from_iter(skip..skip + count);
+        }
+        for batch in household_batches(&households, count) {
+            if skip < batch.len() {
+                return batch;
+            }
+            skip -= batch.len();
+        }
+        Vec::new()
+    }
+
+    /// Keeps the rows of the next batch.
     pub(super) fn read(&self, count: usize, stop: Stop<'_>) -> Result<Upload, String> {
-        let (mut reader, skip) = (self.open(stop)?, self.input.number::<u64>("done"));
+        let (mut reader, wanted) = (self.open(stop)?, self.next_batch(count));
         let settings = self.settings().map_err(|_| self.invalid())?;
         let update = self
             .input
@@ -179,7 +197,7 @@ impl Source {
             if upload.total > ROWS_MAX {
                 return Err(self.language.t("import.too_large").to_owned());
             }
-            if upload.total > skip && upload.rows.len() < count {
+            if wanted.get(upload.rows.len()) == Some(&(upload.total as usize - 1)) {
                 let cells = reader.cells_at(row.line).unwrap_or_default();
                 upload.names.push(written_name(&upload.header, &cells));
                 upload.rows.push(row);
@@ -192,6 +210,12 @@ impl Source {
         upload.notes = reader.notes();
         Ok(upload)
     }
+}
+
+/// The households of an update's first rows, which the browser holds.
+pub(super) fn households(input: &Input) -> Vec<u64> {
+    let ids = input.get("households").split_whitespace();
+    Vec::from_iter(ids.map(|it| it.parse().unwrap_or(0)))
 }
 
 fn written_name(header: &Header, cells: &[String]) -> String {
@@ -209,4 +233,28 @@ fn written_name(header: &Header, cells: &[String]) -> String {
         }
     };
     format!("{text:.80}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_batch_follows_the_survey_and_then_the_households() {
+        for (fields, expected) in [
+            ("done=2", [2, 3]),
+            ("households=7+9", [2, 3]),
+            ("households=7+9+7+9&surveyed=on", [0, 2]),
+            ("households=7+9+7+9&surveyed=on&done=2", [1, 3]),
+        ] {
+            let source = Source {
+                language: Language::English,
+                file: Bytes::new(),
+                input: Input::parse(fields),
+                office: String::new(),
+                area: v1::Place::default(),
+            };
+            assert_eq!(source.next_batch(2), expected, "{fields}");
+        }
+    }
 }

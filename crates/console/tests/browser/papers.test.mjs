@@ -142,12 +142,27 @@ Trần Văn Mẫu;09/03/1988;Nam;001088930001;Phật giáo
     await press("preview", "First 2 of 2 rows");
     await press("import", "Import finished");
     await shows(page, /1\s+Imported\s+0\s+Already[^]*Trần Văn Mẫu.*differs in: Religion/);
-    await fill(page, { update: true, reason: "Rà soát" });
-    await press("preview", "Has new values");
-    await shows(page, /Already registered[^]*Religion: Catholicism → Buddhism/);
+    await follow(page, "Update from a list");
+    await page.setInputFiles("#file", file("edited.csv", edited));
+    await page.click("#import-options summary");
+    await fill(page, { list: "DS-1", local: true, reason: "Rà soát" });
+    await press("preview", "Replaces values");
+    await shows(page, /Already registered[^]*Replaced: Religion: Catholicism → Buddhism/);
     await inspect(page, "import-update");
-    await press("import", "Import finished");
+    await press("import", "Update finished");
     await shows(page, /1\s+Corrected\s+1\s+Already registered\s+0\s+Rejected/);
     await inspectPhone(page, "import-updated");
+  });
+
+  await t.test("the update is listed with the imports, and undone", async () => {
+    await page.goto("/console/import/list");
+    await shows(page, /Updated from a list/);
+    await page.click("tbody a");
+    await follow(page, "Undo the update");
+    await fill(page, { reason: "Nhầm danh sách", "document.number": "8/2026" });
+    await follow(page, "Continue");
+    await shows(page, /Records affected: 1/);
+    await follow(page, "Confirm and save");
+    await shows(page, /0\s+Corrected\s+1\s+Taken back/);
   });
 });
