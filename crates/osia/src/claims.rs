@@ -1,26 +1,14 @@
 //! Turns expressions into claims for the service's comparer, and its outcomes into responses.
 
 use axum::http::HeaderValue;
-use banyan_domain::PersonRef;
 use banyan_domain::sharing::{Claim, NamePart};
 use banyan_domain::values::Agreement;
 use banyan_wire::person::claim_from_wire;
 use banyan_wire::v1;
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
-use crate::error::Result;
 use crate::expression::{Expression, Operator};
 use crate::reply::Reply;
-use crate::request::Request;
-
-/// A person whom this request has read.
-pub(crate) struct Shown<'a> {
-    pub(crate) whose: PersonRef,
-    pub(crate) known: &'a Attributes,
-    /// Whether the read covered an expression's field.
-    pub(crate) covers: &'a dyn Fn(&Expression) -> bool,
-    pub(crate) fold_names: bool,
-}
 
 /// The outcomes of an attribute by itself, and with the other claimed parts of its field.
 #[derive(Clone, Copy)]
@@ -29,44 +17,43 @@ struct Compared {
     together: Agreement,
 }
 
-impl Request {
-    /// The outcome of each expression. One that the read did not cover is undecided.
-    pub(crate) fn judge(
-        &self,
-        person: &Shown<'_>,
-        expressions: &[Expression],
-    ) -> Result<Vec<Agreement>> {
-        let pairs = Vec::from_iter(expressions.iter().map(|it| {
-            let alone = claim(it, &[]).filter(|_| (person.covers)(it))?;
-            Some([alone, claim(it, expressions)?])
-        }));
-        let claims = Vec::from_iter(pairs.iter().flatten().flatten().cloned());
-        let outcomes = self
-            .service
-            .compare_released(&person.whose, &claims, person.fold_names)?;
-        let mut outcomes = outcomes.into_iter();
-        let compared = Vec::from_iter(pairs.iter().map(|pair| {
-            pair.as_ref()?;
-            let (alone, together) = (outcomes.next()?, outcomes.next()?);
-            Some(Compared { alone, together })
-        }));
-        let all = || expressions.iter().zip(compared.iter().copied());
-        // If one part accounts for the outcome of its field, the other parts keep their own.
-        let has_cause = |it: &Expression, outcome: Agreement| {
-            all().any(|(other, compared)| {
-                is_beside(it, other) && compared.is_some_and(|other| other.alone == outcome)
-            })
-        };
-        let outcomes = all().map(|(it, compared)| match compared {
-            // A range, or the UIN.
-            None if person.known.contains_key(&it.attribute_name) => it.holds(person.known).into(),
-            None => Agreement::Undecided,
-            Some(own) if it.operator == Operator::NotEqual => own.alone.negated(),
-            Some(own) if has_cause(it, own.together) => own.alone.max(own.together),
-            Some(own) => own.together,
-        });
-        Ok(outcomes.collect())
-    }
+/// Two claims for each `=` and `!=` about a field, as in [`Compared`].
+pub(crate) fn claims(expressions: &[Expression]) -> Vec<Claim> {
+    let pairs = expressions
+        .iter()
+        .flat_map(|it| [claim(it, &[]), claim(it, expressions)]);
+    pairs.flatten().collect()
+}
+
+/// The outcome of each expression, given a person's attributes and the outcomes of [`claims`].
+pub(crate) fn judge(
+    expressions: &[Expression],
+    known: &Attributes,
+    outcomes: &[Agreement],
+) -> Vec<Agreement> {
+    let mut outcomes = outcomes.iter().copied();
+    let mut next = || outcomes.next().unwrap_or(Agreement::Undecided);
+    let compared = Vec::from_iter(expressions.iter().map(|it| {
+        claim(it, &[]).map(|_| Compared {
+            alone: next(),
+            together: next(),
+        })
+    }));
+    let all = || expressions.iter().zip(compared.iter().copied());
+    // If one part accounts for the outcome of its field, the other parts keep their own.
+    let has_cause = |it: &Expression, outcome: Agreement| {
+        all().any(|(other, compared)| {
+            is_beside(it, other) && compared.is_some_and(|other| other.alone == outcome)
+        })
+    };
+    let outcomes = all().map(|(it, compared)| match compared {
+        // A range, or the UIN.
+        None => it.test(known).map_or(Agreement::Undecided, Agreement::from),
+        Some(own) if it.operator == Operator::NotEqual => own.alone.negated(),
+        Some(own) if has_cause(it, own.together) => own.alone.max(own.together),
+        Some(own) => own.together,
+    });
+    outcomes.collect()
 }
 
 /// Whether `other` claims a part of the same place or relative.

@@ -1,4 +1,5 @@
-//! Expressions, and how they filter a search. Claims about a person go through [`crate::claims`].
+//! Expressions, and how they filter enrollments and credentials. Of those about a person, only
+//! ranges and the UIN are tested here; the others go through [`crate::claims`].
 
 use std::cmp::Ordering;
 
@@ -50,10 +51,15 @@ impl Expression {
 
     /// False if the attribute is absent or cannot be compared with the value.
     pub(crate) fn holds(&self, attributes: &Attributes) -> bool {
+        self.test(attributes) == Some(true)
+    }
+
+    /// `None` if the attribute is absent or cannot be compared with the value.
+    pub(crate) fn test(&self, attributes: &Attributes) -> Option<bool> {
         let order = attributes
             .get(&self.attribute_name)
             .and_then(|it| self.compare(it));
-        order.is_some_and(match self.operator {
+        order.map(match self.operator {
             Operator::Equal => Ordering::is_eq,
             Operator::NotEqual => Ordering::is_ne,
             Operator::Less => Ordering::is_lt,

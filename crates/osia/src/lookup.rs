@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::values::Agreement;
-use banyan_domain::{PersonId, PersonRef, Pin, Role};
+use banyan_domain::{PersonId, Pin, Role};
+use banyan_service::pipeline::comparison::Comparing;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
-use crate::claims::Shown;
+use crate::claims::{claims, judge};
 use crate::error::{Error, Result};
 use crate::expression::{Expression, Operator};
 use crate::request::Request;
@@ -36,7 +37,10 @@ impl Request {
     }
 
     pub(crate) async fn by_uin(&self, uin: &str) -> Result<v1::PersonVersion> {
-        let person = self.unvoided(uin).await?;
+        self.undeleted(self.unvoided(uin).await?)
+    }
+
+    fn undeleted(&self, person: v1::PersonVersion) -> Result<v1::PersonVersion> {
         match self.alias(person.person_id)? {
             Some(_) => Ok(person),
             None => Err(Error::not_found("person")),
@@ -45,15 +49,15 @@ impl Request {
 
     /// [`Self::by_uin`], even if the person is deleted for the caller.
     pub(crate) async fn unvoided(&self, uin: &str) -> Result<v1::PersonVersion> {
-        let request = v1::GetPersonRequest {
+        unvoided(self.call(self.look_up(uin)).await?)
+    }
+
+    fn look_up(&self, uin: &str) -> v1::GetPersonRequest {
+        v1::GetPersonRequest {
             number: Some(Number::Pin(uin.into())),
             consistency: self.consistency(),
             purpose: self.purpose(),
             ..Default::default()
-        };
-        match self.call(request).await?.person {
-            Some(person) if person.life_status() != v1::LifeStatus::Voided => Ok(person),
-            _ => Err(Error::not_found("person")),
         }
     }
 
@@ -98,16 +102,25 @@ impl Request {
         uin: &str,
         expressions: &[Expression],
     ) -> Result<Vec<Agreement>> {
-        let pin = Pin::parse(uin).map_err(|rule| Error::invalid("uin", rule))?;
+        Pin::parse(uin).map_err(|rule| Error::invalid("uin", rule))?;
         validate(expressions)?;
         if !self.is_agency() {
-            let person = self.by_uin(uin).await?;
+            let read = Comparing(self.look_up(uin), claims(expressions));
+            let (response, outcomes) = self.call(read).await?;
+            let person = self.undeleted(unvoided(response)?)?;
             if expressions.iter().any(|it| withholds(&person, it)) {
                 return Err(self
                     .refuse("outside the caller's area, only identity attributes can be checked"));
             }
             let known = self.flagged(uin, attributes::of(&person));
-            return self.judge_for_office(&person, &known, expressions);
+            return Ok(judge(expressions, &known, &outcomes.concat()));
+        }
+        // A relative's own CMND is compared but not released, so one query gets one guess.
+        let mut seen = BTreeSet::new();
+        if (expressions.iter().map(|it| it.attribute_name.as_str()))
+            .any(|name| name.ends_with("cmnd") && !seen.insert(name))
+        {
+            return Err(self.refuse("the purpose allows one comparison of each CMND"));
         }
         let entry = self.granted_purpose().await?;
         let purpose = entry.purpose.unwrap_or_default();
@@ -121,9 +134,7 @@ impl Request {
             },
         )?;
         narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
-        // `judge` relies on these being released, so the query must fail if they no longer are.
         query.fields.retain(|it| purpose.released.contains(it));
-        query.only_fields = query.fields.is_empty();
         // The query itself compares what it does not release.
         let unreleased = |it: &Expression| {
             attributes::field(&it.attribute_name)
@@ -133,37 +144,22 @@ impl Request {
             &mut query,
             expressions.iter().filter(|it| unreleased(it).is_some()),
         )?;
-        let mut response = self.call(query).await?;
+        let mut read = Comparing(query, Vec::new());
+        // Without claims of its own, the read can be relayed to the leader.
+        if !read.0.fields.is_empty() {
+            read.1 = claims(expressions);
+        }
+        let (mut response, outcomes) = self.call(read).await?;
         response.matched.extend(identified);
         let verified = Vec::from_iter(
             (expressions.iter()).map(|it| Some(response.agreement(unreleased(it)?.label()))),
         );
-        let shown = Shown {
-            whose: PersonRef::Pin(pin),
-            known: &self.flagged(uin, released(uin, response)),
-            covers: &|it| unreleased(it).is_none(),
-            fold_names: entry.terms.is_some_and(|it| it.fold_names),
-        };
-        let outcomes = verified.into_iter().zip(self.judge(&shown, expressions)?);
+        let known = self.flagged(uin, released(uin, response));
+        let judged = judge(expressions, &known, &outcomes.concat());
+        let outcomes = verified.into_iter().zip(judged);
         Ok(Vec::from_iter(
             outcomes.map(|(verified, judged)| verified.unwrap_or(judged)),
         ))
-    }
-
-    fn judge_for_office(
-        &self,
-        person: &v1::PersonVersion,
-        known: &Attributes,
-        expressions: &[Expression],
-    ) -> Result<Vec<Agreement>> {
-        let record = PersonRef::Record(PersonId(person.person_id));
-        let shown = Shown {
-            whose: Pin::parse(&person.pin).map_or(record, PersonRef::Pin),
-            known,
-            covers: &|it| !withholds(person, it),
-            fold_names: false,
-        };
-        self.judge(&shown, expressions)
     }
 
     /// Adds claims to a query. Returns the fields that the query's identity already checks.
@@ -252,7 +248,7 @@ impl Request {
             approximate: !is_whole || !has("dateOfBirth"),
             page: 0,
         };
-        let response = self.call(request).await?;
+        let (response, outcomes) = self.call(Comparing(request, claims(expressions))).await?;
         if response.more {
             return Err(Error::invalid(
                 "attributes",
@@ -262,15 +258,10 @@ impl Request {
         let size = Size::Records(response.persons.len() * expressions.len());
         let filter = || -> Result<_> {
             let mut found = Vec::new();
-            for person in response.persons {
-                let known = attributes::of(&person);
-                let outcomes = self.judge_for_office(&person, &known, expressions)?;
-                // A search also finds a record by a value that is in doubt.
-                let fits = |(it, outcome): (&Expression, Agreement)| match outcome {
-                    Agreement::Undecided => it.holds(&known),
-                    decided => decided == Agreement::Matches,
-                };
-                if expressions.iter().zip(outcomes).all(fits) {
+            for (at, person) in response.persons.into_iter().enumerate() {
+                let own = outcomes.get(at).map(Vec::as_slice).unwrap_or_default();
+                let judged = judge(expressions, &attributes::of(&person), own);
+                if judged.iter().all(|it| *it == Agreement::Matches) {
                     found.extend(self.alias(person.person_id)?.map(|id| (id, person)));
                 }
             }
@@ -330,6 +321,13 @@ impl Request {
             consistency: self.consistency(),
             ..Default::default()
         })
+    }
+}
+
+fn unvoided(response: v1::GetPersonResponse) -> Result<v1::PersonVersion> {
+    match response.person {
+        Some(person) if person.life_status() != v1::LifeStatus::Voided => Ok(person),
+        _ => Err(Error::not_found("person")),
     }
 }
 

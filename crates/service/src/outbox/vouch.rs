@@ -271,6 +271,7 @@ impl Batch<'_> {
             organisation: None,
             office: None,
             reads_relatives: false,
+            comparison: None,
             named_pin: None,
             freshness: crate::pipeline::operation::Freshness::Current,
         };

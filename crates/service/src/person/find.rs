@@ -14,6 +14,7 @@ use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse
 use crate::cluster::upgrade::check_enabled;
 use crate::person::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
+use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::{is_successor, judge, judge_look_up};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
@@ -86,6 +87,17 @@ pub(crate) async fn find_persons(
                 partial_name: *form == NameForm::Partial,
                 other_name: *form == NameForm::Other,
             }));
+    }
+    if let Some(comparison) = &context.comparison {
+        let compare = || {
+            found.iter().try_for_each(|(_, person)| {
+                let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
+                // A search also finds a record by a value that is in doubt.
+                reading.read(|view| comparison.for_office(view, person, fields, today, false))
+            })
+        };
+        let size = Size::Records(found.len() * comparison.claims.len());
+        service.compute(context.actor(), size, compare).await?;
     }
     let persons = found.iter().map(|(_, person)| person.person).collect();
     let access = Access::new("FindPersons", purpose, persons).showing(&response.persons);

@@ -123,6 +123,9 @@ pub(crate) async fn get_person(
     let past = true_on.or(known_on);
     let day = past.unwrap_or_else(|| service.reading_day(&reading));
     let is_own = past.is_none() && context.actor().citizen().is_some();
+    if let (Some(comparison), Some((person, fields))) = (&context.comparison, &shown) {
+        reading.read(|view| comparison.for_office(view, person, *fields, day, !is_own))?;
+    }
     let shown = shown.map(|(person, fields)| {
         reading.read(|view| match fields {
             Fields::All if is_own => for_citizen(view, &person, day),

@@ -7,6 +7,7 @@ use banyan_domain::{Actor, Authentication};
 use bytes::Bytes;
 use tokio::time::Instant;
 
+use crate::pipeline::comparison::Comparison;
 use crate::pipeline::operation::Freshness;
 
 /// A principal that an adapter has authenticated, by whatever means.
@@ -58,6 +59,8 @@ pub struct CallContext {
     pub(crate) office: Option<Arc<str>>,
     /// See [`AsRelatives`](crate::access::relatives::AsRelatives).
     pub(crate) reads_relatives: bool,
+    /// See [`Comparing`](super::comparison::Comparing).
+    pub(crate) comparison: Option<Arc<Comparison>>,
     /// The PIN by which the request names its subject.
     pub(crate) named_pin: Option<banyan_domain::Pin>,
     /// What every snapshot of this call must meet.

@@ -7,6 +7,7 @@ pub mod bodies;
 pub(crate) mod caller;
 pub mod clock;
 pub mod commands;
+pub mod comparison;
 pub(crate) mod consistency;
 pub mod erased;
 pub mod errors;

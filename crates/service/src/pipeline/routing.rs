@@ -55,15 +55,14 @@ pub(crate) async fn serve(service: &Service, context: &CallContext, method: Meth
         ))
         .await;
     }
+    let may_forward = !context.forwarded && context.comparison.is_none();
     match route_of(&method) {
-        Route::Leader if !context.forwarded => {
-            Box::pin(serve_at_leader(service, context, method)).await
-        }
-        Route::LeaderIfStale if !context.forwarded => {
+        Route::Leader if may_forward => Box::pin(serve_at_leader(service, context, method)).await,
+        Route::LeaderIfStale if may_forward => {
             Box::pin(serve_here_first(service, context, method, is_not_fresh)).await
         }
         _ if needs_current_data(&method)
-            && !context.forwarded
+            && may_forward
             && service.is_relaying()
             && is_trusted(service, context) =>
         {

@@ -64,7 +64,8 @@ pub enum NamePart {
 
 impl Claim {
     /// The field of the person's data. A claim about life or death has none.
-    const fn field(&self) -> Option<PersonField> {
+    #[must_use]
+    pub const fn field(&self) -> Option<PersonField> {
         Some(match self {
             Self::Name(_) | Self::NamePart(..) => PersonField::Name,
             Self::BirthDate(_) => PersonField::BirthDate,
@@ -106,6 +107,18 @@ impl Comparer<'_> {
         let is_stated = field.is_none_or(|it| facts.certainty(it) == Certainty::Stated);
         Ok(match self.value(claim)? {
             Contradicted if !is_stated => Undecided,
+            outcome => outcome,
+        })
+    }
+
+    /// Compares with the value alone, for a search or a reader who sees no findings.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn compare_shown(&self, claim: &Claim) -> Result<Agreement, ViewFault> {
+        let certainty = claim.field().map(|it| self.facts.certainty(it));
+        Ok(match self.value(claim)? {
+            Contradicted if certainty == Some(Certainty::Unknown) => Undecided,
             outcome => outcome,
         })
     }

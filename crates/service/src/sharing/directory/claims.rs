@@ -1,15 +1,13 @@
-//! Takes claims from queries and adapters to the domain's comparer.
+//! Reads the claims of a query.
 
-use banyan_domain::person::read;
+use banyan_domain::sharing::Claim;
 use banyan_domain::sharing::directory::SharedField as Field;
-use banyan_domain::sharing::{Claim, Comparer};
-use banyan_domain::values::{Agreement, Fault};
-use banyan_domain::{CalendarDate, FIELDS, FieldKind, PersonRef, Timestamp, View as _};
+use banyan_domain::values::Fault;
+use banyan_domain::{FIELDS, FieldKind};
 use banyan_wire::cards::given;
 use banyan_wire::person::{Slot, birth_date_from_wire, claim_from_wire, select, slot};
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::v1;
 
-use crate::Service;
 use crate::pipeline::validation::Faults;
 
 /// The claimed fields. They are parsed before the look-up, so no error depends on the record.
@@ -61,35 +59,5 @@ const fn rank(kind: FieldKind) -> u8 {
         FieldKind::Relative => 4,
         FieldKind::Stay => 5,
         _ => 2,
-    }
-}
-
-impl Service {
-    /// Compares claims for an adapter. This checks no policy and writes no access record, so a read
-    /// in the same request must have released every claimed field to the caller.
-    ///
-    /// # Errors
-    /// The state cannot be read.
-    pub fn compare_released(
-        &self,
-        whose: &PersonRef,
-        claims: &[Claim],
-        fold_names: bool,
-    ) -> Result<Vec<Agreement>, ErrorDetail> {
-        let now = Timestamp(self.clock.now_ms());
-        self.read_local(|view| {
-            let Some(person) = view.get_by(whose)? else {
-                return Ok(vec![Agreement::Undecided; claims.len()]);
-            };
-            let day = CalendarDate::in_viet_nam(now.max(view.counters()?.last_time));
-            let facts = read(view, &person, day)?;
-            let comparer = Comparer {
-                view,
-                facts: &facts,
-                day,
-                fold_names,
-            };
-            claims.iter().map(|it| comparer.compare(it)).collect()
-        })
     }
 }

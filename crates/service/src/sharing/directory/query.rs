@@ -88,17 +88,21 @@ pub(crate) async fn query_person(
         response.replaced = request.cmnd.is_empty();
         access.released.push("pin");
     }
+    let outcomes = reading.read(|view| {
+        let comparer = Comparer {
+            view,
+            facts: &facts,
+            day: today,
+            fold_names: purpose.terms.fold_names,
+        };
+        if let Some(comparison) = &context.comparison {
+            comparison.for_agency(comparer, &fields)?;
+        }
+        let outcomes = claims.iter().map(|(_, claim)| comparer.compare(claim));
+        outcomes.collect::<Result<Vec<_>, _>>()
+    })?;
     let mut undecided = BTreeSet::new();
-    for (field, claim) in &claims {
-        let outcome = reading.read(|view| {
-            let comparer = Comparer {
-                view,
-                facts: &facts,
-                day: today,
-                fold_names: purpose.terms.fold_names,
-            };
-            comparer.compare(claim)
-        })?;
+    for ((field, _), outcome) in claims.iter().zip(outcomes) {
         match outcome {
             Agreement::Matches => response.matched.push(field.label().into()),
             _ => response.mismatched.push(field.label().into()),

@@ -490,6 +490,7 @@ impl Worker {
             forwarded: false,
             office: None,
             reads_relatives: false,
+            comparison: None,
             named_pin: None,
             freshness: crate::pipeline::operation::Freshness::Vouches,
             organisation: Some(self.subscription.name().organisation.as_str().into()),
