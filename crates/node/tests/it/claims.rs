@@ -87,7 +87,7 @@ fn claims(mother: &str) -> Vec<(&'static str, Value, Value, Agreement)> {
         (home, "01", Contradicted),
         (home, "40//16663/5 xom 01", Matches),
         (home, "40//16663/Xóm 1", Undecided),
-        (home, "40//16663/Xóm 2", Contradicted),
+        (home, "40//16669/Xóm 2", Contradicted),
         (origin, "40//16663", Undecided),
         (origin, "01//00004", Contradicted),
     ] {
@@ -115,9 +115,13 @@ fn claims(mother: &str) -> Vec<(&'static str, Value, Value, Agreement)> {
 
 #[test]
 fn every_interface_gives_the_same_outcome() {
-    for purpose in [
-        json!({"released": FIELDS, "verified": ["name", "birth_date"]}),
-        json!({"released": ["name", "birth_date"], "verified": FIELDS}),
+    let identity = ["name", "birth_date"];
+    for (purpose, other_street) in [
+        (
+            json!({"released": FIELDS, "verified": identity}),
+            Contradicted,
+        ),
+        (json!({"released": identity, "verified": FIELDS}), Undecided),
     ] {
         let api = Api::start(1, "");
         api.bank(purpose, json!(null));
@@ -129,6 +133,8 @@ fn every_interface_gives_the_same_outcome() {
                 assert_eq!(found, [expected; 3], "{who} {attributes}");
             }
         }
+        let claim = json!({"ward": "16663", "detail": "Xóm 2"});
+        assert_eq!(by_http(&api, &pin, FIELDS[0], &claim), other_street);
         for (element, expected) in [
             ("<SoCMND>181234567</SoCMND>", Undecided),
             ("<LifeStatus>alive</LifeStatus>", Matches),

@@ -111,6 +111,22 @@ impl Comparer<'_> {
         })
     }
 
+    /// Compares for a caller who may not read the field. Another street is undecided, because
+    /// telling a wrong one from a part of the right one would spell it out word by word.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn compare_withheld(&self, claim: &Claim) -> Result<Agreement, ViewFault> {
+        let (outcome, mut rest) = (self.compare(claim)?, claim.clone());
+        if let Claim::Place(_, place) | Claim::Stay { place, .. } = &mut rest
+            && outcome == Contradicted
+        {
+            place.detail = None;
+            return Ok(self.compare(&rest)?.min(Undecided));
+        }
+        Ok(outcome)
+    }
+
     /// Compares with the value alone, for a search or a reader who sees no findings.
     ///
     /// # Errors

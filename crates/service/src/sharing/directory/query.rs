@@ -98,7 +98,13 @@ pub(crate) async fn query_person(
         if let Some(comparison) = &context.comparison {
             comparison.for_agency(comparer, &fields)?;
         }
-        let outcomes = claims.iter().map(|(_, claim)| comparer.compare(claim));
+        let outcomes = claims.iter().map(|(field, claim)| {
+            if purpose.released.contains(field) {
+                comparer.compare(claim)
+            } else {
+                comparer.compare_withheld(claim)
+            }
+        });
         outcomes.collect::<Result<Vec<_>, _>>()
     })?;
     let mut undecided = BTreeSet::new();

@@ -47,6 +47,12 @@ impl Comparer<'_> {
         field: PersonField,
         claimed: &ClaimedRelative,
     ) -> Result<bool, ViewFault> {
+        // A claim that singles nobody out must not reveal an adoption.
+        let least = match claimed {
+            ClaimedRelative { name: Some(_), .. } => Undecided,
+            _ if claimed.pin.is_some() || claimed.cmnd.is_some() => Matches,
+            _ => return Ok(false),
+        };
         let (ties, excluded): (&[RelationshipRole], _) = match field {
             PersonField::Father => (&[Parent, AdoptiveParent], Some(Sex::Female)),
             PersonField::Mother => (&[Parent, AdoptiveParent], Some(Sex::Male)),
@@ -60,7 +66,7 @@ impl Comparer<'_> {
             if let Some(other) = self.view.version(link.person)?
                 && Some(other.data.sex) != excluded
                 && !self.view.is_withdrawn(&other)?
-                && self.person(&other.as_relative(), Some(&other), claimed)? != Contradicted
+                && self.person(&other.as_relative(), Some(&other), claimed)? >= least
             {
                 return Ok(true);
             }
@@ -68,7 +74,7 @@ impl Comparer<'_> {
         // A birth parent without a record is only in the form's own words.
         Ok(match record.stating(field).value(field) {
             FieldValue::Relative(Some(stated)) if is_adopted => {
-                self.person(stated, None, claimed)? != Contradicted
+                self.person(stated, None, claimed)? >= least
             }
             _ => false,
         })
