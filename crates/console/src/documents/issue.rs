@@ -120,6 +120,7 @@ pub(super) async fn own(page: Page) -> Reply {
                     (list(&page, child.person_id, true))
                 }
             }
+            p.hint { (page.t("documents.child_missing")) }
             p { (page.t("documents.own_share")) }
             p { a href="/console/verify" { (page.t("documents.verify")) } }
         }

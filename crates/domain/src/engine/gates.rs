@@ -192,6 +192,8 @@ features! {
     DocumentMarks: RELEASE_0_5, Enabled;
     /// A correction may leave out a representative whose authority a death or an adoption ended.
     EndedAuthority: RELEASE_0_5, Enabled;
+    /// A parent whom only a list suggests does not replace the consent of a child's stated carers.
+    StatedCarers: RELEASE_0_5, Enabled;
     /// A relation to the head is checked against the status, sex, age and relatives of the two.
     CheckedRelations: RELEASE_0_5, Migration;
     /// The death of a partner whom only a household implies puts the marital status in doubt.

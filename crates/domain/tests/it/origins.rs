@@ -3,8 +3,10 @@
 use banyan_domain::PersonField::{Ethnicity, Father, Nationalities, PermanentResidence};
 use banyan_domain::legacy::has_drifted;
 use banyan_domain::person::{RowTerms, RowVerdict, inferred};
+use banyan_domain::registers::has_parental_access;
 use banyan_domain::{FeatureLevel, PersonData, PersonField, Text};
 
+use crate::fixtures::today;
 use crate::lives::lists::update;
 use crate::story::Registry;
 
@@ -68,6 +70,44 @@ fn a_listed_father_can_be_confirmed() {
     assert!(unstated(&registry, 2).is_empty() && registry.record(2).data == shown);
     enter(&mut registry, "RevertEvent; pin: #2; event: CorrectPerson");
     assert_eq!(unstated(&registry, 2), [Father]);
+}
+
+/// Record 1 heads the household, and is listed with record 3. That child's form names record 2.
+fn stepfamily(level: FeatureLevel) -> Registry {
+    let mut registry = Registry::at(level);
+    let head = "RegisterPerson; name: Tạ Văn Giáp; born: 1980-02-03; sex: MALE";
+    let child = "RegisterPerson; name: Vũ Minh An; born: 2015-01-02; mother: Lê Thị Ất #2";
+    for line in [
+        format!("{head}; household: HK1 HEAD; {HOME}"),
+        "RegisterPerson; name: Lê Thị Ất; born: 1985-04-05; sex: FEMALE".to_owned(),
+        format!("{child}; household: HK1 CHILD; head: Tạ Văn Giáp; {HOME}"),
+    ] {
+        enter(&mut registry, &line);
+    }
+    registry
+}
+
+#[test]
+fn a_listed_father_has_no_access_until_a_source_states_him() {
+    let access = |registry: &Registry| {
+        let child = registry.record(3);
+        [1, 2].map(|id| {
+            has_parental_access(&registry.view, &registry.record(id), &child, today()).unwrap()
+        })
+    };
+    assert_eq!(
+        access(&stepfamily(FeatureLevel::RELEASE_0_4)),
+        [false, true]
+    );
+    for entry in [
+        "CorrectPerson; pin: #3; confirm: father",
+        "RecogniseParent; pin: #3; with: #1; on: 2016-01-01",
+    ] {
+        let mut registry = stepfamily(FeatureLevel::LATEST);
+        assert_eq!(access(&registry), [false, true]);
+        enter(&mut registry, entry);
+        assert_eq!(access(&registry), [true, true], "{entry}");
+    }
 }
 
 #[test]

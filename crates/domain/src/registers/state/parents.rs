@@ -2,6 +2,7 @@
 
 use crate::engine::gates::Feature;
 use crate::person::state::reading::authority::adopted;
+use crate::person::state::reading::certainty::{is_only_listed, is_stated_parent};
 use crate::person::state::reading::guardianship::came_of_age;
 use crate::registers::ParentBar;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -49,7 +50,8 @@ pub(crate) fn holding(child: &PersonVersion, tie: Tie) -> Vec<PersonId> {
 /// Whether `parent` may obtain documents of `child` on `day`.
 ///
 /// An adoption ends a birth parent's access, unless it is by that parent's spouse. So does another
-/// person's guardianship, since a minor has a guardian only if no parent can act.
+/// person's guardianship, since a minor has a guardian only if no parent can act. A parentage or
+/// marriage that only a household list suggests does not count.
 ///
 /// # Errors
 /// The state cannot be read.
@@ -60,13 +62,14 @@ pub fn has_parental_access(
     day: CalendarDate,
 ) -> Result<bool, ViewFault> {
     let adopters = holding(child, Tie::AdoptiveParent);
-    let mut spouses = parent
-        .links
-        .iter()
-        .filter(|it| it.tie == Tie::Spouse && !it.is_void());
+    let mut is_displaced = !adopters.is_empty();
+    for link in &parent.links {
+        if link.tie == Tie::Spouse && !link.is_void() && adopters.contains(&link.person) {
+            is_displaced &= is_only_listed(view, parent, link)?;
+        }
+    }
     let is_parent = adopters.contains(&parent.person)
-        || holding(child, Tie::Parent).contains(&parent.person)
-            && (adopters.is_empty() || spouses.any(|it| adopters.contains(&it.person)));
+        || !is_displaced && is_stated_parent(view, child, parent)?;
     let guardians = child
         .links
         .iter()

@@ -17,6 +17,7 @@ use crate::law::policy::Resource;
 use crate::law::{Held, Rule, years_at_most};
 use crate::mistakes::revision::Standing;
 use crate::person::record::PersonData;
+use crate::person::state::reading::certainty::is_stated_parent;
 use crate::person::version::PersonVersion;
 use crate::residence::household::{Member, RelationToHead, Residence, ResidenceEnding};
 use crate::units::UnitsOn;
@@ -90,7 +91,7 @@ fn settle(
         .all(|person| is_livable(work.units, place, person));
     held.to(Rule::InVietNam, livable);
     if !command.consented {
-        let asked = parts_a_household(work, persons)? || has_child_alone(persons, day);
+        let asked = parts_a_household(work, persons)? || has_child_alone(work, persons, day)?;
         held.to(Rule::ResidenceConsent, !asked);
     }
     if !held.broken.is_empty() {
@@ -455,7 +456,12 @@ fn is_child(person: &PersonVersion, day: CalendarDate) -> bool {
 }
 
 /// Whether a child is registered without any of those who have to care for it, as far as they are linked.
-pub(crate) fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> bool {
+/// A parent whom only a list suggests counts only if the child has no stated carer.
+pub(crate) fn has_child_alone(
+    work: &Work<'_>,
+    persons: &[PersonVersion],
+    day: CalendarDate,
+) -> Result<bool, ViewFault> {
     let cares = |tie| {
         matches!(
             tie,
@@ -464,15 +470,20 @@ pub(crate) fn has_child_alone(persons: &[PersonVersion], day: CalendarDate) -> b
                 | RelationshipRole::Guardian
         )
     };
-    persons.iter().any(|person| {
-        let links = person.links.iter();
-        let carers: Vec<_> = links
-            .filter(|link| link.holds() && cares(link.tie))
-            .map(|link| link.person)
-            .collect();
-        let together = persons.iter().any(|other| carers.contains(&other.person));
-        is_child(person, day) && !carers.is_empty() && !together
-    })
+    for child in persons.iter().filter(|it| is_child(it, day)) {
+        let (mut stated, mut listed) = (Vec::new(), Vec::new());
+        for link in child.links.iter().filter(|it| it.holds() && cares(it.tie)) {
+            let is_listed = link.from_forms
+                && work.has(Feature::StatedCarers)
+                && !is_stated_parent(work.view, child, &work.record(link.person)?)?;
+            if is_listed { &mut listed } else { &mut stated }.push(link.person);
+        }
+        let carers = if stated.is_empty() { listed } else { stated };
+        if !carers.is_empty() && !persons.iter().any(|it| carers.contains(&it.person)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether somebody leaves others with whom he was registered.

@@ -173,9 +173,34 @@ fn is_listed_parent(
     Ok(false)
 }
 
+/// Whether `parent` is linked as a birth parent of `child`, and an office or the child's own form
+/// says so. Nothing less gives a parent's authority.
+pub(crate) fn is_stated_parent(
+    view: &dyn View,
+    child: &PersonVersion,
+    parent: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    let links = || {
+        let links = child.links.iter();
+        links.filter(|it| (it.tie, it.person) == (Parent, parent.person) && it.holds())
+    };
+    if links().all(|it| it.from_forms) {
+        let is_named = |field: PersonField| -> Result<bool, ViewFault> {
+            Ok(!child.assumed().contains(&field) && has_named(view, child, field, parent)?)
+        };
+        return Ok(links().next().is_some()
+            && (is_named(PersonField::Father)? || is_named(PersonField::Mother)?));
+    }
+    Ok(true)
+}
+
 /// Whether no office or court has entered a marriage or its end, and neither spouse's form names
 /// the other.
-fn is_only_listed(view: &dyn View, stored: &PersonVersion, link: &Link) -> Result<bool, ViewFault> {
+pub(crate) fn is_only_listed(
+    view: &dyn View,
+    stored: &PersonVersion,
+    link: &Link,
+) -> Result<bool, ViewFault> {
     // A merge can leave a link from forms beside a registered one.
     let is_decided = |it: &Link| {
         (it.tie, it.person) == (Spouse, link.person)

@@ -109,7 +109,7 @@ fn broken(
         let is_needed = waits
             || !is_new
             || permanent::parts_a_household(work, persons)?
-            || permanent::has_child_alone(persons, work.today());
+            || permanent::has_child_alone(work, persons, work.today())?;
         held.to(Rule::ResidenceConsent, !is_needed);
     }
     Ok(held.broken)
