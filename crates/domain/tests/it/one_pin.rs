@@ -133,6 +133,67 @@ fn only_stated_values_rule_a_namesake_out() {
     assert!(!is_queried(born_elsewhere, &plain));
 }
 
+/// The search index lists the first record in Hà Nội, whatever its name.
+struct Indexed<'a>(Country<'a>);
+
+impl RowContext for Indexed<'_> {
+    fn search(
+        &self,
+        _: &PersonName,
+        _: Option<BirthDate>,
+        area: AreaCode,
+        _: usize,
+    ) -> Result<Namesakes, ViewFault> {
+        let is_listed = area == AreaCode::parse("01").unwrap();
+        Ok(Namesakes {
+            persons: Vec::from_iter(is_listed.then_some(PersonId(1))),
+            is_partial: false,
+        })
+    }
+
+    fn find(
+        &self,
+        name: &PersonName,
+        born: BirthDate,
+        limit: usize,
+    ) -> Result<(Vec<PersonVersion>, bool), ViewFault> {
+        self.0.find(name, born, limit)
+    }
+
+    fn may_read(&self, version: &PersonVersion) -> Result<bool, ViewFault> {
+        self.0.may_read(version)
+    }
+}
+
+#[test]
+fn either_side_may_lack_the_diacritics_or_the_day() {
+    let is_queried = |(name, born): (&str, &str), (row_name, row_born): (&str, &str)| {
+        let known = person(name, born, Sex::Female, &province("01"));
+        let view = registry(&[form(1, known, Numbering::Now)]);
+        let country = Indexed(Country {
+            view: &view,
+            may_read: false,
+            is_partial: false,
+        });
+        let data = person(row_name, row_born, Sex::Female, &province("40"));
+        let terms = RowTerms {
+            assumed: vec![PersonField::BirthPlace, PersonField::BirthRegistrationPlace],
+            ..RowTerms::default()
+        };
+        let classifier = Classifier::new(&view, country, today()).unwrap();
+        let verdict = classifier.classify(&form(2, data, Numbering::Now), &terms);
+        let class = verdict.unwrap().unwrap().class;
+        matches!(class, RowClass::Ambiguous(RowDoubt::Namesake, _))
+    };
+    let (name, plain, day) = ("Đỗ Thị Thúy", "Do Thi Thuy", "1990-08-15");
+    let ways = [(name, day), (plain, day), (name, "1990"), (plain, "1990")];
+    for (record, row) in ways.into_iter().flat_map(|it| ways.map(|row| (it, row))) {
+        assert!(is_queried(record, row), "{record:?} {row:?}");
+    }
+    assert!(!is_queried((name, day), ("Đỗ Thị Thủy", "1990")));
+    assert!(!is_queried((name, day), (name, "1990-08-16")));
+}
+
 #[test]
 fn a_row_is_not_queried_for_another_row_of_its_run() {
     let first = form(1, woman("16663"), Numbering::Now);

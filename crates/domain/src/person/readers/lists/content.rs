@@ -52,7 +52,7 @@ enum Fit {
 }
 
 /// Whether another row of the list has a version's name and birth date.
-fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
+pub(super) fn has_rival(row: &Row<'_>, version: &PersonVersion) -> bool {
     let (stored, mut rivals) = (&version.data, row.terms.rivals.iter());
     rivals.any(|(name, born)| *born == stored.birth_date && is_same_name(name, &stored.name))
 }

@@ -1,15 +1,19 @@
 //! Compares a person who is about to get a new PIN with their namesakes in the whole country.
 //!
 //! A namesake has the same name, birth date and sex, and may be the same person unless stated
-//! values tell the two apart. Nobody is ever matched this way: an officer decides.
+//! values tell the two apart. Either side may lack the diacritics or the day of birth. Nobody is
+//! ever matched this way: an officer decides.
 
-use super::likeness::{has_day, is_one_edit, is_same_sex};
+use std::collections::BTreeSet;
+
+use super::content::has_rival;
+use super::likeness::{has_day, is_identical, is_one_edit, is_same_name, is_same_sex};
 use super::{Classifier, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict};
 use crate::person::inferred;
 use crate::{
-    AllotPin, Household, ImportId, LinkEnding, MaritalStatus, Numbering, PersonData, PersonField,
-    PersonId, PersonVersion, Place, RelatedPerson, Relation, RelationshipRole, UnitsOn,
-    VersionNumber, ViewFault,
+    AllotPin, AreaCode, BirthDate, Household, ImportId, LinkEnding, MaritalStatus, Numbering,
+    PersonData, PersonField, PersonId, PersonName, PersonVersion, Place, RelatedPerson, Relation,
+    RelationshipRole, UnitsOn, VersionNumber, ViewFault, fold,
 };
 
 /// The namesakes that are read for one person.
@@ -57,7 +61,8 @@ impl<'a> Description<'a> {
             return are_different(spouses);
         }
         let households = self.household().zip(other.household());
-        let Some((ours, theirs)) = households.filter(|_| !has_day(self.data.birth_date)) else {
+        let has_days = has_day(self.data.birth_date) && has_day(other.data.birth_date);
+        let Some((ours, theirs)) = households.filter(|_| !has_days) else {
             return false;
         };
         let homes = (
@@ -107,6 +112,16 @@ impl<'a> Description<'a> {
     }
 }
 
+/// The name without its diacritics, if it has any.
+fn without_diacritics(name: &PersonName) -> Option<PersonName> {
+    if name.as_str().is_ascii() {
+        return None;
+    }
+    let plain = |part: &str| Vec::from_iter(part.split(' ').map(fold)).join(" ");
+    let [family, middle, given] = [name.family(), name.middle(), name.given()].map(plain);
+    PersonName::new(&family, &middle, &given).ok()
+}
+
 fn has_same_pin((one, other): (&RelatedPerson, &RelatedPerson)) -> bool {
     one.pin.is_some() && one.pin == other.pin
 }
@@ -149,9 +164,12 @@ impl<C: RowContext> Classifier<'_, C> {
             data,
             inferred: &terms.assumed,
         };
-        let (namesakes, is_partial) =
-            (self.context).find(&data.name, data.birth_date, NAMESAKES_MAX)?;
+        let (namesakes, is_partial) = self.nationwide(data)?;
         for namesake in namesakes {
+            // Another row of the list fits the record better.
+            if !is_identical(&namesake.data, data) && has_rival(row, &namesake) {
+                continue;
+            }
             // What the row's own run has written must not count.
             if !row.has_made(&namesake) && !self.may_be(own, &namesake)? {
                 continue;
@@ -188,8 +206,7 @@ impl<C: RowContext> Classifier<'_, C> {
                     && link.ended.iter().any(|it| it.how == LinkEnding::Annulment)
             })
         };
-        let (namesakes, is_partial) =
-            (self.context).find(&data.name, data.birth_date, NAMESAKES_MAX)?;
+        let (namesakes, is_partial) = self.nationwide(data)?;
         for namesake in namesakes {
             let other = namesake.person;
             if other == waiting.person || is_dismissed(other) || !self.may_be(own, &namesake)? {
@@ -202,6 +219,45 @@ impl<C: RowContext> Classifier<'_, C> {
             }
         }
         Ok(is_partial.then_some(PossibleMatch { stranger: None }))
+    }
+
+    /// The namesakes of a person, and whether there may be more.
+    ///
+    /// Records that say as much or less take a few exact look-ups. Only those that say more need a
+    /// search of every province.
+    fn nationwide(&self, data: &PersonData) -> Result<(Vec<PersonVersion>, bool), ViewFault> {
+        let (name, born) = (&data.name, data.birth_date);
+        let plain = without_diacritics(name);
+        let year = born.day().map(|it| BirthDate::YearOnly(it.year()));
+        let (mut found, mut is_partial) = (Vec::new(), false);
+        for name in [name].into_iter().chain(&plain) {
+            for born in [born].into_iter().chain(year) {
+                let (records, has_more) = self.context.find(name, born, NAMESAKES_MAX)?;
+                found.extend(records);
+                is_partial |= has_more;
+            }
+        }
+        if !self.has_indexes || plain.is_some() && year.is_some() {
+            return Ok((found, is_partial));
+        }
+        let mut listed = BTreeSet::new();
+        for (province, _) in self.units.provinces() {
+            let area = AreaCode::Province(province);
+            let bearers = self.context.search(name, Some(born), area, NAMESAKES_MAX)?;
+            listed.extend(bearers.persons);
+            if bearers.is_partial || listed.len() > NAMESAKES_MAX {
+                return Ok((found, true));
+            }
+        }
+        for known in &found {
+            listed.remove(&known.person);
+        }
+        // The index also lists former names and other diacritics.
+        for person in listed {
+            let record = self.view.version(person)?;
+            found.extend(record.filter(|it| is_same_name(&it.data.name, name)));
+        }
+        Ok((found, is_partial))
     }
 
     fn may_be(&self, own: Description<'_>, namesake: &PersonVersion) -> Result<bool, ViewFault> {
