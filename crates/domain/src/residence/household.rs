@@ -155,6 +155,14 @@ impl RelationToHead {
     }
 }
 
+/// Whether a relation claims a marriage or a descent, which records can contradict.
+pub(crate) const fn is_kin(relation: Relation) -> bool {
+    !matches!(
+        relation,
+        Relation::Head | Relation::Guardian | Relation::Ward | Relation::CoTenant | Relation::Other
+    )
+}
+
 impl Link {
     /// Returns the holder's relation to the other person as a head of household.
     pub(crate) const fn relation(&self) -> Option<Relation> {

@@ -1,10 +1,10 @@
 //! What the derivation of a family must not take for a fact, at the latest level and by an upgrade.
 
 use banyan_domain::legacy::has_drifted;
-use banyan_domain::person::read;
+use banyan_domain::person::{Past, read};
 use banyan_domain::{
     CalendarDate, FeatureLevel, LinkEnding, PersonId, Relation, RelationshipRole, TaskKind,
-    View as _,
+    Timestamp, View as _,
 };
 
 use crate::story::Registry;
@@ -78,6 +78,32 @@ fn a_contradicted_relation_is_shown_as_member_whoever_entered_it() {
         for registry in by_form.iter().chain(&by_office) {
             assert_eq!(relation(registry, 2), Relation::Other, "{words}");
         }
+    }
+}
+
+#[test]
+fn a_later_link_does_not_bring_back_a_contradicted_relation_on_a_past_day() {
+    for (words, entered, event) in [
+        (
+            "born: 1962; status: NEVER_MARRIED",
+            Relation::Spouse,
+            "RegisterMarriage",
+        ),
+        ("born: 1990", Relation::Sibling, "RecogniseParent"),
+    ] {
+        let mut registry = Registry::default();
+        let form = listed(&format!("name: Lê Thị Ất; {words}"), entered.label());
+        let event = format!("{event}; pin: #2; with: #1; on: 2024-01-01");
+        for line in [&head(), &form, &event] {
+            enter(&mut registry, line);
+        }
+        let past = Past {
+            view: &registry.view,
+            day: CalendarDate::new(2022, 1, 1).unwrap(),
+            known_at: Timestamp(i64::MAX),
+        };
+        let data = past.person(PersonId(2)).unwrap().unwrap().data;
+        assert_ne!(data.household.as_ref().unwrap().relation(), entered);
     }
 }
 

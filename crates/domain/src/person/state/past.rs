@@ -3,14 +3,16 @@
 
 use std::sync::Arc;
 
-use crate::RelationshipRole::{AdoptiveParent, ClosedRecord, Guardian, Parent, Spouse};
+use crate::RelationshipRole::{AdoptiveParent, Child, ClosedRecord, Guardian, Parent, Spouse};
 use crate::civil::entered::{Words, as_entered, household_number};
 use crate::engine::gates::Feature;
 use crate::mistakes::revision::Standing;
 use crate::person::valid_time::true_on_with;
+use crate::residence::household::is_kin;
 use crate::{
-    CalendarDate, CommandName, HouseholdId, HouseholdVersion, Link, Member, PersonId,
-    PersonVersion, RelatedPerson, RelationToHead, Text, Timestamp, VersionNumber, View, ViewFault,
+    CalendarDate, CommandName, HouseholdId, HouseholdVersion, Link, MaritalStatus, Member,
+    PersonId, PersonVersion, RelatedPerson, Relation, RelationToHead, Text, Timestamp,
+    VersionNumber, View, ViewFault,
 };
 
 /// The registry as it was true on a day.
@@ -258,7 +260,9 @@ impl Past<'_> {
                 (Some(head), _) if head == person => {
                     own_seat.map_or(RelationToHead::HEAD, |it| it.to_head.clone())
                 }
-                (Some(head), _) => self.relation(record, head, seat, seat.is_some_and(is_current)),
+                (Some(head), _) => {
+                    self.relation(record, &truth, head, seat, seat.is_some_and(is_current))
+                }
                 (None, _) => seat.unwrap_or(listed).to_head.clone(),
             };
             members.push(Member {
@@ -276,10 +280,12 @@ impl Past<'_> {
         }))
     }
 
-    /// Returns the stored relation, unless the links between the two gave another on the day.
+    /// Returns the stored relation, unless the links between the two gave another on the day. An
+    /// entered relation that the records contradict does not return with it.
     fn relation(
         &self,
         member: &PersonVersion,
+        truth: &PersonVersion,
         head: PersonId,
         seat: Option<&Member>,
         is_current: bool,
@@ -308,9 +314,24 @@ impl Past<'_> {
         let is_annulled = |it: &Link| {
             it.person == head && it.is_void() && it.relation() == Some(entered.relation())
         };
+        let (kind, is_overruled) = (
+            entered.relation(),
+            seat.and_then(Member::overruled).is_some(),
+        );
+        // Descent does not begin on the day of its registration.
+        let descents = || {
+            links().filter(|it| it.person == head && it.holds() && matches!(it.tie, Parent | Child))
+        };
+        let is_in_law =
+            is_overruled && kind == Relation::Child && descents().any(|it| it.from_forms);
+        let is_contradicted = is_overruled
+            || is_kin(kind) && descents().any(|it| it.relation() != Some(kind))
+            || kind == Relation::Spouse
+                && truth.data.marital_status == Some(MaritalStatus::NeverMarried);
         match entered.by_links(&then, head) {
+            Some(relation) if is_in_law && relation == entered => RelationToHead::member(),
             Some(relation) => relation,
-            None if then.iter().any(is_annulled) => RelationToHead::member(),
+            None if is_contradicted || then.iter().any(is_annulled) => RelationToHead::member(),
             None => entered,
         }
     }

@@ -3,8 +3,8 @@
 
 use super::couples::is_married_unlinked;
 use super::parents::{adopted_on, is_misdated};
-use super::relations::is_kin;
 use super::{At, Family};
+use crate::residence::household::is_kin;
 use crate::{Link, PersonId, PersonVersion, Relation, RelationshipRole as Role, ViewFault};
 
 /// Whether [`Family::follow_assumptions`] may change anything for a stored record.

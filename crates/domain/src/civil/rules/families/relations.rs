@@ -3,17 +3,10 @@
 use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::person::rules::plausibility::{PARENT_YEARS_MIN, is_parent_age};
+use crate::residence::household::is_kin;
 use crate::{
     Link, MaritalStatus, RelatedPerson, Relation, RelationshipRole as Role, Sex, ViewFault,
 };
-
-/// Whether a relation claims a marriage or a descent, which records can contradict.
-pub(super) const fn is_kin(relation: Relation) -> bool {
-    !matches!(
-        relation,
-        Relation::Head | Relation::Guardian | Relation::Ward | Relation::CoTenant | Relation::Other
-    )
-}
 
 fn is_marriage(link: &Link) -> bool {
     link.tie == Role::Spouse && link.is_standing()
