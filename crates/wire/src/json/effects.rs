@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Person, cards};
+use super::data::Name;
+use super::{Person, cards, word};
 use crate::v1;
 
 /// What a command would change, as far as the caller may read it.
@@ -33,6 +34,19 @@ struct HouseholdEffect {
     members_after: u32,
     head_changes: bool,
     head_missing: bool,
+    /// Those who would be shown as "member", because the records contradict the entered relation.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overruled: Vec<OverruledRelation>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct OverruledRelation {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<Name>,
+    entered: String,
+    /// Left out if there is no head, or the caller may not read that record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    head: Option<Name>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -59,12 +73,18 @@ impl Effects {
                 new_pin: it.new_pin,
             })
         };
+        let overruled = |it: &v1::OverruledRelation| OverruledRelation {
+            name: it.name.as_ref().map(Name::of),
+            entered: word(it.entered().as_str_name(), "RELATION_"),
+            head: it.head.as_ref().map(Name::of),
+        };
         let household = |it: &v1::HouseholdEffect| HouseholdEffect {
             household_id: (it.household_id != 0).then_some(it.household_id),
             members_before: it.members_before,
             members_after: it.members_after,
             head_changes: it.head_changes,
             head_missing: it.head_missing,
+            overruled: it.overruled.iter().map(overruled).collect(),
         };
         let card = |it: &v1::CardEffect| CardEffect {
             card: it.card,

@@ -1,7 +1,7 @@
 //! What a dry run would change, as people read it on a terminal.
 
 use banyan_domain::{FindingCode, PersonField};
-use banyan_wire::json::{cards, full_name};
+use banyan_wire::json::{cards, full_name, word};
 use banyan_wire::person::select;
 use banyan_wire::v1;
 
@@ -118,8 +118,48 @@ fn household(effect: &v1::HouseholdEffect) -> String {
         (false, true) if after > 0 => ", and another head",
         _ => "",
     };
-    match effect.household_id {
+    let mut text = match effect.household_id {
         0 => format!("\n\nA new household would have {after} members{head}."),
         id => format!("\n\nHousehold {id} has {before} members, and would have {after}{head}."),
+    };
+    text.extend(effect.overruled.iter().map(overruled));
+    text
+}
+
+fn overruled(member: &v1::OverruledRelation) -> String {
+    let [name, head] = [&member.name, &member.head].map(|it| it.as_ref().map(full_name));
+    let relation = word(member.entered().as_str_name(), "RELATION_").replace('_', " ");
+    format!(
+        "\nThe records contradict that {} is the {relation} of {}. Papers would say \"member of \
+         the household\". Enter an in-law or a stepchild as `other:WORDS`.",
+        printable(&name.unwrap_or_default()),
+        printable(head.as_deref().unwrap_or("the head")),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overruled_relation_is_shown_in_text_and_json() {
+        let member = v1::OverruledRelation {
+            name: Some(v1::PersonName {
+                given: "An".into(),
+                ..Default::default()
+            }),
+            entered: v1::Relation::Child.into(),
+            head: None,
+        };
+        let effects = v1::Effects {
+            households: vec![v1::HouseholdEffect {
+                overruled: vec![member],
+                ..Default::default()
+            }],
+            ..Default::default()
+        };
+        assert!(household(&effects.households[0]).contains("An is the child of the head"));
+        let json = serde_json::to_value(banyan_wire::json::Effects::of(&effects)).unwrap();
+        assert_eq!(json["households"][0]["overruled"][0]["entered"], "child");
     }
 }
