@@ -111,6 +111,15 @@ fn a_listed_father_has_no_access_until_a_source_states_him() {
 }
 
 #[test]
+fn from_level_five_a_listed_father_does_not_spare_the_mothers_consent() {
+    let line = "RegisterHousehold; pin: of person 1; members: of person 3 CHILD; \
+                place: 40/412/16663/Số 9; consent: no";
+    let is_accepted = |level| stepfamily(level).send_line(line).outcome.result.is_ok();
+    let levels = [FeatureLevel::RELEASE_0_4, FeatureLevel::LATEST];
+    assert_eq!(levels.map(is_accepted), [true, false]);
+}
+
+#[test]
 fn a_cell_confirms_unless_it_is_exported() {
     let mut registry = Registry::default();
     enter(&mut registry, &format!("{MAN}; assumed: nationalities"));
