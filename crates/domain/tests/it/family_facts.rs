@@ -7,6 +7,7 @@ use banyan_domain::{
     Timestamp, View as _,
 };
 
+use crate::fixtures::today;
 use crate::story::Registry;
 use crate::upgrade_law;
 
@@ -156,6 +157,25 @@ fn the_survivor_of_an_implied_couple_is_doubted_until_an_entry_settles_it() {
                 assert!(!is_doubted(&registry, 3), "{events:?}, {entry}");
             }
         }
+    }
+}
+
+#[test]
+fn a_marriage_that_was_over_before_the_death_certifies_no_widow() {
+    for (status, is_widow) in [("MARRIED", true), ("DIVORCED_OR_WIDOWED", false)] {
+        let mut registry = Registry::default();
+        let wife = "RegisterPerson; name: Lê Thị Ất; born: 1962; married: Tạ Văn Giáp";
+        let husband = "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE";
+        for line in [
+            format!("{wife}; status: {status}; today: 2026-01-05"),
+            format!("{husband}; married: Lê Thị Ất #1; today: 2026-01-05"),
+            DEATH.to_owned(),
+        ] {
+            enter(&mut registry, &line);
+        }
+        let reading = read(&registry.view, &registry.record(1), today()).unwrap();
+        let end = reading.stated_marriage_end(&registry.view).unwrap();
+        assert_eq!(end.is_some(), is_widow, "{status}");
     }
 }
 

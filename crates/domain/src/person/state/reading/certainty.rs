@@ -5,9 +5,10 @@
 
 use super::{Reading, marriage, names};
 use crate::RelationshipRole::{AdoptiveParent, Parent, Spouse};
+use crate::person::state::history;
 use crate::{
-    FieldValue, Link, LinkEnd, LinkEnding, PersonField, PersonVersion, RelatedPerson, View,
-    ViewFault,
+    CalendarDate, FieldValue, Link, LinkEnd, LinkEnding, MaritalStatus, PersonField, PersonVersion,
+    RelatedPerson, View, ViewFault,
 };
 
 /// How a value is known. Any value can also be in [doubt](Reading::doubts).
@@ -53,16 +54,40 @@ impl Reading {
         self.certainty(field) == Certainty::Stated && !self.doubts(field.info().name)
     }
 
-    /// [`Self::marriage_end`], unless only a household list supports the marriage that ended.
+    /// [`Self::marriage_end`], unless only a household list supports the marriage that ended, or
+    /// it had ended before the death that now links the two forms.
     ///
     /// # Errors
     /// The state cannot be read.
     pub fn stated_marriage_end(&self, view: &dyn View) -> Result<Option<&LinkEnd>, ViewFault> {
         match self.marriage_end.as_ref().zip(self.marriage()) {
-            Some((end, link)) if !is_only_listed(view, &self.record, link)? => Ok(Some(end)),
+            Some((end, link)) if !is_only_listed(view, &self.record, link)? => {
+                let may_be_divorced = link.from_forms && was_over_before(view, &self.record, end)?;
+                Ok((!may_be_divorced).then_some(end))
+            }
             _ => Ok(None),
         }
     }
+}
+
+/// Whether a record already said "divorced or widowed" when the spouse died.
+fn was_over_before(
+    view: &dyn View,
+    person: &PersonVersion,
+    end: &LinkEnd,
+) -> Result<bool, ViewFault> {
+    if end.how != LinkEnding::Death {
+        return Ok(false);
+    }
+    let versions = history(view, person.person)?;
+    let is_earlier = |it: &&PersonVersion| {
+        end.date
+            .certainly_after(CalendarDate::in_viet_nam(it.received()))
+    };
+    Ok(versions.iter().find(is_earlier).is_some_and(|it| {
+        it.stating(PersonField::MaritalStatus).marital_status
+            == Some(MaritalStatus::DivorcedOrWidowed)
+    }))
 }
 
 /// Returns the fields of a stored version whose values no source has stated, in the table's order.
