@@ -1,12 +1,13 @@
 //! What the derivation of a family must not take for a fact, at the latest level and by an upgrade.
 
 use banyan_domain::legacy::has_drifted;
-use banyan_domain::person::read;
+use banyan_domain::person::{Past, read};
 use banyan_domain::{
     CalendarDate, FeatureLevel, LinkEnding, PersonId, Relation, RelationshipRole, TaskKind,
-    View as _,
+    Timestamp, View as _,
 };
 
+use crate::fixtures::today;
 use crate::story::Registry;
 use crate::upgrade_law;
 
@@ -82,6 +83,32 @@ fn a_contradicted_relation_is_shown_as_member_whoever_entered_it() {
 }
 
 #[test]
+fn a_later_link_does_not_bring_back_a_contradicted_relation_on_a_past_day() {
+    for (words, entered, event) in [
+        (
+            "born: 1962; status: NEVER_MARRIED",
+            Relation::Spouse,
+            "RegisterMarriage",
+        ),
+        ("born: 1990", Relation::Sibling, "RecogniseParent"),
+    ] {
+        let mut registry = Registry::default();
+        let form = listed(&format!("name: Lê Thị Ất; {words}"), entered.label());
+        let event = format!("{event}; pin: #2; with: #1; on: 2024-01-01");
+        for line in [&head(), &form, &event] {
+            enter(&mut registry, line);
+        }
+        let past = Past {
+            view: &registry.view,
+            day: CalendarDate::new(2022, 1, 1).unwrap(),
+            known_at: Timestamp(i64::MAX),
+        };
+        let data = past.person(PersonId(2)).unwrap().unwrap().data;
+        assert_ne!(data.household.as_ref().unwrap().relation(), entered);
+    }
+}
+
+#[test]
 fn a_childs_spouse_is_no_child_while_that_link_holds() {
     let son = listed("name: Tạ Văn Bính; born: 1990; sex: MALE", "CHILD");
     let bride = "RegisterPerson; name: Lê Thị Ất; born: 1992; sex: FEMALE";
@@ -130,6 +157,25 @@ fn the_survivor_of_an_implied_couple_is_doubted_until_an_entry_settles_it() {
                 assert!(!is_doubted(&registry, 3), "{events:?}, {entry}");
             }
         }
+    }
+}
+
+#[test]
+fn a_marriage_that_was_over_before_the_death_certifies_no_widow() {
+    for (status, is_widow) in [("MARRIED", true), ("DIVORCED_OR_WIDOWED", false)] {
+        let mut registry = Registry::default();
+        let wife = "RegisterPerson; name: Lê Thị Ất; born: 1962; married: Tạ Văn Giáp";
+        let husband = "RegisterPerson; name: Tạ Văn Giáp; born: 1960; sex: MALE";
+        for line in [
+            format!("{wife}; status: {status}; today: 2026-01-05"),
+            format!("{husband}; married: Lê Thị Ất #1; today: 2026-01-05"),
+            DEATH.to_owned(),
+        ] {
+            enter(&mut registry, &line);
+        }
+        let reading = read(&registry.view, &registry.record(1), today()).unwrap();
+        let end = reading.stated_marriage_end(&registry.view).unwrap();
+        assert_eq!(end.is_some(), is_widow, "{status}");
     }
 }
 
