@@ -109,7 +109,7 @@ fn a_refusal_names_the_event_that_depends_on_the_mistake() {
 
 /// The records that have the task of checking a reversal.
 fn to_check(registry: &Registry) -> Vec<u64> {
-    let tasks = registry.view.tasks().into_iter();
+    let tasks = registry.view.tasks().iter();
     let tasks = tasks.filter(|(task, _)| task.kind == TaskKind::ReversalToCheck);
     let mut persons = Vec::from_iter(tasks.map(|(_, person)| person.get()));
     persons.sort_unstable();
