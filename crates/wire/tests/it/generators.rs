@@ -454,7 +454,7 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
                 death,
             }))
         }),
-        (1_u64.., proptest::option::of(pin())).prop_map(|(person, pin)| {
+        (1_u64.., of(pin())).prop_map(|(person, pin)| {
             Command::AllotPin(AllotPin {
                 person: PersonId(person),
                 pin,
