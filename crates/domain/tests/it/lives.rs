@@ -257,6 +257,8 @@ impl History {
         self.blocks.push(block.to_owned());
         let fields = fields(block);
         let mut amends = None;
+        let is_kept = self.amends && self.applied.len().is_multiple_of(4);
+        let earlier = is_kept.then(|| self.registry.clone());
         let command = if [LEVEL_3, LEVEL_4, UPGRADE].contains(&block) {
             self.verdict.applies = block != LEVEL_3;
             self.registry.tell(&fields);
@@ -274,6 +276,7 @@ impl History {
             index: self.registry.index(),
             block: block.to_owned(),
             amends,
+            before: earlier,
         });
         let is_reversal = command.as_ref().is_some_and(reversals::takes_back);
         let (view, verdict) = (&self.registry.view, &mut self.verdict);

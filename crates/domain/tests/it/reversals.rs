@@ -168,8 +168,9 @@ fn a_reversal_after_a_relatives_event_gives_tasks_until_they_are_reviewed() {
 
 #[test]
 fn a_reversal_reopens_the_task_that_its_event_closed() {
-    let mut registry =
-        story("RecordDeath; pin: $other; died: DECEASED 2026-01-10; as: registrar 01");
+    let mut registry = story(
+        "RecordDeath; pin: $other; died: DECEASED 2026-01-10 at 01/001/00004; as: registrar 01",
+    );
     let tasks =
         |registry: &Registry| Vec::from_iter(registry.view.tasks().iter().map(|it| it.0.kind));
     let open = tasks(&registry);

@@ -78,7 +78,9 @@ pub(super) fn status_details(
     }
     // A number that leads to an unlinked record may be a stranger's.
     let mut relatives = reading.relatives.iter();
-    if relatives.all(|it| it.field != PersonField::Spouse)
+    let is_unknown = relatives.all(|it| it.field != PersonField::Spouse);
+    if (is_unknown || reading.linked(PersonField::Spouse).is_some())
+        && !reading.is_inferred(PersonField::Spouse)
         && let Some(pin) = reading.record.data.spouse.as_ref().and_then(|it| it.pin)
     {
         facts.push(("spouse_pin", pin_to_wire(Some(&pin))));

@@ -19,6 +19,8 @@ pub(super) struct Applied {
     pub(super) block: String,
     /// The [`origin`] of the event that it amends, or asks to.
     pub(super) amends: Option<u64>,
+    /// The registry before the block, where the history may need it.
+    pub(super) before: Option<Registry>,
 }
 
 /// The log index at which an event was first entered. A parting enters some again.
@@ -39,7 +41,11 @@ pub(super) fn origin(view: &MemoryView, event: &PersonVersion) -> u64 {
 
 /// The registry after the same blocks, except the one at `index` and its amendments.
 pub(super) fn without(applied: &[Applied], index: u64) -> Registry {
-    let mut twin = Registry::default();
+    let start = applied
+        .iter()
+        .rposition(|it| it.index <= index && it.before.is_some());
+    let applied = &applied[start.unwrap_or(0)..];
+    let mut twin = applied[0].before.clone().unwrap_or_default();
     for entry in applied.iter().filter(|it| it.amends != Some(index)) {
         let mut block = entry.block.clone();
         if entry.index == index {
@@ -172,7 +178,12 @@ impl<'a> Side<'a> {
         ]);
         let differing = parts.filter(|(_, is_same)| !is_same);
         let mut differences = Vec::from_iter(differing.map(|(name, _)| name.to_owned()));
-        let (ours, twin) = (self.facts(&one), other.facts(&two));
+        let (ours, mut twin) = (self.facts(&one), other.facts(&two));
+        // A reinstated record is compared with its namesakes again, and this task says the result.
+        twin.extend(
+            ours.get(&format!("task {:?}", TaskKind::MayBeDuplicate))
+                .cloned(),
+        );
         differences.extend(ours.difference(&twin).map(|it| format!("+{it}")));
         differences.extend(twin.difference(&ours).map(|it| format!("-{it}")));
         differences

@@ -5,8 +5,11 @@
 //! checked. Otherwise later events were decided on wrong facts, and nothing here guesses how else
 //! they would have turned out.
 
+mod spread;
+
 use std::collections::{BTreeMap, BTreeSet};
 
+use self::spread::Spread;
 use super::event::{HouseholdPast, is_part_of, standing};
 use crate::civil::entered::{Words, as_entered};
 use crate::civil::rules::families::{neighbours, opened};
@@ -153,14 +156,26 @@ pub(crate) fn check(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFaul
             reopen(work, since, staged);
         }
     }
-    let mut inexact = inexact(&records, &event, change);
+    let subject = &records[&event.person];
+    let mut inexact = BTreeSet::new();
+    if is_inert(subject, &event) {
+        inexact.extend(has_merged_since(&event, &subject.versions[0]).then_some(event.person));
+    } else {
+        let touched = records.iter().filter(|(_, since)| since.is_touched());
+        let spread = Spread::of(work, &event, &touched.map(|(person, _)| *person).collect())?;
+        inexact.extend(unrestored(&records, change, !spread.reached.is_empty()));
+        inexact.extend(spread.reached.into_keys());
+        if spread.is_cut_short {
+            flag(work, change, event.person, FindingCode::TooManyCandidates)?;
+        }
+    }
     if !inexact.is_empty() {
         // The officer learns of the tasks from this record's finding.
         inexact.insert(event.person);
     }
     inexact
         .into_iter()
-        .try_for_each(|person| flag(work, change, person))
+        .try_for_each(|person| flag(work, change, person, FindingCode::ReversalToCheck))
 }
 
 /// Returns the records that the event or its reversal changes, and their neighbours.
@@ -204,35 +219,29 @@ fn around(
     Ok(records)
 }
 
-/// Returns the records that may differ from a history without the event.
-fn inexact(
-    records: &BTreeMap<PersonId, Since>,
-    event: &PersonVersion,
-    change: &Change,
-) -> BTreeSet<PersonId> {
-    let subject = &records[&event.person];
-    let is_inert = event.late_change.is_none()
+/// Whether the event changed only fields on which no rule decides.
+fn is_inert(subject: &Since, event: &PersonVersion) -> bool {
+    event.late_change.is_none()
         && subject.before().is_some_and(|before| {
             EventEffect::of(Some(before), event) == Some(EventEffect::Fields)
                 && read_alike(before, event)
-        });
-    if is_inert {
-        let has_merged = has_merged_since(event, &subject.versions[0]);
-        return BTreeSet::from_iter(has_merged.then_some(event.person));
-    }
-    let is_disturbed = records.values().any(Since::is_touched);
-    let is_inexact = |person: PersonId, since: &Since| {
+        })
+}
+
+/// Returns the records that the reversal does not leave as they were before the event. If later
+/// commands have disturbed their neighbours, that cannot be known of any record of the event.
+fn unrestored(
+    records: &BTreeMap<PersonId, Since>,
+    change: &Change,
+    is_disturbed: bool,
+) -> Vec<PersonId> {
+    let unrestored = records.iter().filter(|(person, since)| {
         let mut results = change.records.iter().map(|staged| &staged.after);
-        let result = results.find(|after| after.person == person);
+        let result = results.find(|after| after.person == **person);
         let result = result.unwrap_or(&since.versions[0]);
-        since.is_touched()
-            || is_disturbed && since.is_party
-            || !since.before().is_some_and(|it| read_alike(it, result))
-    };
-    let inexact = records
-        .iter()
-        .filter(|(person, since)| is_inexact(**person, since));
-    inexact.map(|(person, _)| *person).collect()
+        is_disturbed && since.is_party || !since.before().is_some_and(|it| read_alike(it, result))
+    });
+    unrestored.map(|(person, _)| *person).collect()
 }
 
 /// Restores the findings that the event closed, unless a later correction would have closed them.
@@ -263,9 +272,14 @@ fn reopen(work: &Work<'_>, since: &Since, staged: &mut Staged) {
 }
 
 /// Gives a task to a person's record, or to the one that it was merged into.
-fn flag(work: &Work<'_>, change: &mut Change, person: PersonId) -> Result<(), ViewFault> {
+fn flag(
+    work: &Work<'_>,
+    change: &mut Change,
+    person: PersonId,
+    code: FindingCode,
+) -> Result<(), ViewFault> {
     let person = work.history(person)?[0].merged_into().unwrap_or(person);
-    let finding = Finding::new(FindingCode::ReversalToCheck, "history");
+    let finding = Finding::new(code, "history");
     let mut results = change.records.iter_mut().map(|staged| &mut staged.after);
     if let Some(result) = results.find(|after| after.person == person) {
         if !result.findings.contains(&finding) {
