@@ -6,13 +6,13 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::io::{self, BufRead};
 
 use banyan_domain::person::GENERATED_HOUSEHOLD;
-use banyan_domain::{PersonName, fold};
+use banyan_domain::{PersonName, Pin, fold};
 use banyan_wire::field_names;
 use banyan_wire::json::full_name;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
 use super::{Column, Form, Reader, Row, RowFault, Settings, repair};
-use crate::reasons;
+use crate::{reasons, values};
 
 /// The column of an export that holds each record's version and its time, as `NUMBER_TIME`.
 pub(super) const VERSION_COLUMN: &str = "record_version";
@@ -21,10 +21,12 @@ pub(super) const INFERRED_COLUMN: &str = "inferred";
 /// Bounds the memory for a long file. The registry refuses later repeats, but a dry run does not.
 const KEYS_MAX: usize = 1 << 21;
 const HEADS_MAX: usize = 100_000;
-/// The columns that lead to a row's record, each with the value that replaces a faulty one.
-const IDENTITY: [(Column, &str); 14] = [
+/// The columns that lead to a row's record or that every form needs, each with the value that
+/// replaces a faulty one.
+const IDENTITY: [(Column, &str); 16] = [
     (Column::FormNumber, "X"),
     (Column::Office, "X"),
+    (Column::Issued, ""),
     (Column::Pin, ""),
     (Column::Cmnd, ""),
     (Column::FamilyName, "Vô"),
@@ -32,6 +34,7 @@ const IDENTITY: [(Column, &str); 14] = [
     (Column::GivenName, "Danh"),
     (Column::BirthDate, "1950"),
     (Column::Sex, "unknown"),
+    (Column::Nationalities, "VN"),
     (Column::BirthRegistrationProvince, "01"),
     (Column::PermanentProvince, ""),
     (Column::PermanentDistrict, ""),
@@ -122,6 +125,14 @@ impl List {
         let mut form = Form::new();
         for (column, _) in IDENTITY {
             form.set(column, whole.get(column));
+        }
+        // A row that finds no record belongs to its head's household. Only the PIN counts.
+        let head = values::compact(whole.get(Column::HeadPin));
+        if Pin::parse(&head).is_ok() {
+            form.set(Column::HouseholdRelation, "co_tenant");
+            form.set(Column::HeadFamilyName, "Vô");
+            form.set(Column::HeadGivenName, "Danh");
+            form.set(Column::HeadPin, head);
         }
         // One replacement can uncover another fault, such as a ward without its province.
         let mut command = (0..4).find_map(|_| {

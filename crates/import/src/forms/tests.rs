@@ -178,12 +178,22 @@ fn a_row_reads_the_same_after_resuming_and_from_a_workbook() {
 }
 
 fn update_rows(rows: &str) -> Vec<Row> {
+    update(&format!("{HEADER},pin,mobile\n{rows}\n"))
+}
+
+fn data_of(row: &Row) -> v1::PersonData {
+    match &row.command().unwrap().kind {
+        Some(v1::command::Kind::RegisterPerson(form)) => form.data.clone().unwrap(),
+        _ => panic!("no registration"),
+    }
+}
+
+fn update(file: &str) -> Vec<Row> {
     let supplied = ["office=HT.40", "form_number=DS-1/{line}"];
     let settings = Settings {
         supplied: supplied.iter().map(|it| it.parse().unwrap()).collect(),
         ..Settings::default()
     };
-    let file = format!("{HEADER},pin,mobile\n{rows}\n");
     let mut reader = Reader::open(file.as_bytes(), Format::Csv, &settings, &|| false).unwrap();
     let mut list = List::new(&settings, Some("checked"), false);
     list.open(&mut reader);
@@ -213,4 +223,16 @@ fn a_faulty_row_of_an_update_has_a_stand_in_that_is_refused() {
         assert_eq!(form.pin, "001187000001");
         assert!(form.row.is_some_and(|it| it.update && it.repeats != 0));
     }
+}
+
+#[test]
+fn a_stand_in_has_the_pin_of_the_head_above() {
+    let rows = update(
+        "pin,full_name,birth_date,sex,household_relation\n\
+         040092320009,Lang Văn Ỏn,15/07/1992,Nam,Chủ hộ\n\
+         ,Lang Thị Mơ,31/04/2012,Nữ,Con\n",
+    );
+    assert!(rows[1].content.is_err());
+    let head = data_of(&rows[1]).household.unwrap().head.unwrap();
+    assert_eq!(head.pin, "040092320009");
 }
