@@ -461,13 +461,19 @@ impl Layout {
         }
     }
 
-    /// Fills the columns that the table lacks.
-    pub(super) fn add_defaults(&self, form: &mut Form, origin: &mut Origin) {
+    /// Fills the columns that the table lacks. In an update, also fills the empty cells that a form
+    /// needs, with values that replace nothing.
+    pub(super) fn add_defaults(&self, form: &mut Form, origin: &mut Origin, is_update: bool) {
         let is_given = |column| !form.get(column).trim().is_empty();
         if is_given(Column::DeathDate) && !is_given(Column::DeathKind) {
             form.set(Column::DeathKind, "deceased");
         }
-        if self.lacks_nationality {
+        if is_update && household::is_blank(form, Column::Sex, 1) {
+            form.set(Column::Sex, "unknown");
+        }
+        if self.lacks_nationality
+            || is_update && household::is_blank(form, Column::Nationalities, 1)
+        {
             form.set(Column::Nationalities, "VN");
             origin.assumed.push(PersonField::Nationalities);
         }

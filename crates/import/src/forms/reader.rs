@@ -511,7 +511,8 @@ impl<R: BufRead> Reader<R> {
                 Err(faults) => (Form::new(), faults),
             }
         };
-        self.layout.add_defaults(&mut form, &mut self.origin);
+        self.layout
+            .add_defaults(&mut form, &mut self.origin, self.is_update);
         faults.extend(EthnicCodes::convert(self.ethnic_codes, &mut form));
         Ok((form, faults))
     }

@@ -236,3 +236,17 @@ fn a_stand_in_has_the_pin_of_the_head_above() {
     let head = data_of(&rows[1]).household.unwrap().head.unwrap();
     assert_eq!(head.pin, "040092320009");
 }
+
+#[test]
+fn an_update_needs_no_sex_or_nationality() {
+    let row = ROW.replace("female", "");
+    let file = format!("{HEADER},nationalities\n{row},\n");
+    assert!(read(&file, &[]).unwrap()[0].is_err());
+    let row = update(&file).remove(0);
+    assert!(row.content.is_ok());
+    assert_eq!(data_of(&row).sex(), v1::Sex::Unknown);
+    assert_eq!(
+        row.origin.assumed,
+        [banyan_domain::PersonField::Nationalities]
+    );
+}
