@@ -56,11 +56,12 @@ pub(super) fn lookup(form: &Form, province: Column) -> values::Lookup {
     }
 }
 
-/// A relation such as "con dâu" is stored as `other`, with its words.
+/// A relation such as "con dâu" or "khác" is stored as `other`, with its words.
 fn keep_relation_text(form: &mut Form) {
     let relation = form.get(Column::HouseholdRelation).to_owned();
     if form.get(Column::HouseholdRelationText).is_empty()
-        && banyan_wire::relation::other_words(&relation).is_some()
+        && (banyan_wire::relation::other_words(&relation).is_some()
+            || values::is_one_of(&relation, "khác"))
     {
         form.set(Column::HouseholdRelationText, relation);
     }

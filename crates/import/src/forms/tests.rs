@@ -250,3 +250,15 @@ fn an_update_needs_no_sex_or_nationality() {
         [banyan_domain::PersonField::Nationalities]
     );
 }
+
+#[test]
+fn an_unspecified_relation_keeps_its_words() {
+    for words in ["Thành viên", "Thành viên hộ", "Khác"] {
+        let rows = update(&format!(
+            "{HEADER},household_relation,head_full_name\n{ROW},{words},Lò Văn Tám\n"
+        ));
+        let household = data_of(&rows[0]).household.unwrap();
+        assert_eq!(household.relation(), v1::Relation::Other);
+        assert_eq!(household.relation_text, words);
+    }
+}
