@@ -154,7 +154,7 @@ impl<R: BufRead> Collection<R> {
             origin.assumed.push(PersonField::Nationalities);
         }
         complete(&mut form);
-        if self.is_update {
+        if self.is_update || self.is_export {
             super::household::drop_headless(&mut form, &mut self.tally);
         }
         let ordinal = self.count - 1;

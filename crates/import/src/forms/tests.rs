@@ -262,3 +262,10 @@ fn an_unspecified_relation_keeps_its_words() {
         assert_eq!(household.relation_text, words);
     }
 }
+
+#[test]
+fn an_exported_member_needs_no_head() {
+    let columns = "household_number,household_relation,head_full_name,record_version";
+    assert!(with(columns, "802,spouse,,2_1799185726177").is_ok());
+    assert!(with(columns, "802,spouse,,").is_err());
+}
