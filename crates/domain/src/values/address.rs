@@ -11,6 +11,34 @@ pub const GROUP_WORDS: &str = "tổ|khu|tiểu|bản|làng|buôn|đội|kp";
 pub const STREET_WORDS: &str = "số|sn|nhà|đường|phố|lộ|ngõ|ngách|hẻm|kiệt|lô|căn|phòng|so|duong";
 const HOUSE_WORDS: &str = "số|sn|nhà|lô|căn|phòng|so";
 
+/// The folded labels of a house and a street.
+const HOUSE: &str = "so";
+const STREET: &str = "duong";
+/// Folded labels that count before any word.
+const LABELS: &str = "duong|xom|thon|ap|khoi|khom";
+/// Folded labels that count only before a number, because they are also names, as in Ngô Quyền.
+const NUMBER_LABELS: &str = "so|ngo|ngach|hem|kiet|lo|can|phong|tang|to|khu|ban|doi";
+const HAMLET_LABELS: &str = "xom|thon|ap|khoi|khom|to|khu|ban|doi";
+/// Other spellings of labels, in the order in which they are replaced.
+const SYNONYMS: [(&str, &str); 8] = [
+    (" to dan pho ", " to "),
+    (" tdp ", " to "),
+    (" khu pho ", " khu "),
+    (" kp ", " khu "),
+    (" sn ", " so "),
+    (" nha ", " so "),
+    (" pho ", " duong "),
+    (" d ", " duong "),
+];
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split('|').any(|it| it == word)
+}
+
+fn is_number(word: &str) -> bool {
+    word.starts_with(|it: char| it.is_ascii_digit())
+}
+
 /// The smallest thing that an address names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Precision {
@@ -22,14 +50,12 @@ enum Precision {
 }
 
 fn precision(text: &str) -> Precision {
-    let is_in = |list: &str, word: &str| list.split('|').any(|it| it == word);
-    let is_number = |word: &str| word.starts_with(|it: char| it.is_ascii_digit());
     let is_hamlet = |word: &str| is_in(HAMLET_WORDS, word) || is_in(GROUP_WORDS, word);
     let text = text.to_lowercase();
-    // A list writes "3" under "Thôn/Xóm".
-    if text.chars().all(|it| it.is_ascii_digit()) {
-        return Precision::Hamlet;
-    }
+    // A list writes "3" under "Thôn/Xóm", and that ends the address.
+    let (rest, last) = text.rsplit_once(',').unwrap_or(("", text.as_str()));
+    let is_bare = last.trim().chars().all(|it| it.is_ascii_digit());
+    let text = if is_bare { rest } else { text.as_str() };
     let of_part = |part: &str| {
         let mut words = part
             .split(|it: char| !it.is_alphanumeric())
@@ -54,22 +80,152 @@ fn precision(text: &str) -> Precision {
     parts.max().unwrap_or(Precision::Hamlet)
 }
 
-/// Whether `new` is less precise than `old`, or only repeats some of its parts.
+/// A house, lane, street or hamlet that an address names, in folded words.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Part {
+    /// Empty for a bare name or number, which may be of any kind.
+    label: String,
+    /// Never empty.
+    name: Vec<String>,
+}
+
+impl Part {
+    fn is_hamlet(&self) -> bool {
+        is_in(HAMLET_LABELS, &self.label)
+    }
+
+    fn is_numbered(&self) -> bool {
+        is_number(&self.name[0])
+    }
+
+    /// Whether `other` is this part, perhaps with words left out or abbreviated.
+    fn covers(&self, other: &Self) -> bool {
+        let fits = |(word, short): (&&String, &String)| {
+            let is_consonant = |it: char| it.is_ascii_alphabetic() && !"aeiouy".contains(it);
+            *word == short || short.chars().all(is_consonant) && word.starts_with(short.as_str())
+        };
+        // The name after a house number is only taken for a street's.
+        let is_any = other.label.is_empty() || other.label == STREET && !other.is_numbered();
+        let words = Vec::from_iter(std::iter::once(&self.label).chain(&self.name));
+        let mut runs = words.windows(other.name.len());
+        let initials = String::from_iter(self.name.iter().filter_map(|it| it.chars().next()));
+        (is_any || self.label == other.label)
+            && (runs.any(|run| run.iter().zip(&other.name).all(fits))
+                || self.name.len() > 1 && other.name == [initials])
+    }
+}
+
+/// Returns the folded words of a text between spaces, with one spelling for each label.
+fn folded_words(text: &str) -> String {
+    let mut words = String::from(" ");
+    for word in text.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation() && it != '/')
+    {
+        let word = Vec::from_iter(word.split('/').map(fold)).join("/");
+        let (letters, number) =
+            word.split_at(word.find(|it: char| it.is_ascii_digit()).unwrap_or(0));
+        for word in [letters, number.trim_start_matches('0')] {
+            if !word.is_empty() {
+                words.extend([word, " "]);
+            }
+        }
+    }
+    (SYNONYMS.into_iter()).fold(words, |words, (from, to)| words.replace(from, to))
+}
+
+/// Splits an address at its commas, before its labels and after its numbers. Sorts the parts.
+fn parts(text: &str) -> Vec<Part> {
+    let mut parts: Vec<Part> = Vec::new();
+    let mut clauses = text.split(',').map(folded_words).peekable();
+    while let Some(clause) = clauses.next() {
+        let words = Vec::from_iter(clause.split_whitespace());
+        let is_bare = words.len() == 1 && clauses.peek().is_none();
+        let (first, mut label, mut is_open) = (parts.len(), None, false);
+        for (at, &word) in words.iter().enumerate() {
+            let next = words[at + 1..].iter().find(|it| **it != HOUSE);
+            let is_label = next.is_some_and(|next| {
+                is_in(LABELS, word) || is_in(NUMBER_LABELS, word) && is_number(next)
+            });
+            // "Khối số 2" has one label, and "Xóm Ấp Bắc" a name that starts like one.
+            if is_label && (label.is_none() || word == HOUSE) {
+                (label, is_open) = (label.or(Some(word)), false);
+                continue;
+            }
+            if !is_open {
+                let follows_house = parts[first..].last().is_some_and(|it| !it.is_hamlet());
+                let label = match label.take() {
+                    Some(label) => label,
+                    None if is_number(word) && !is_bare => HOUSE,
+                    None if follows_house => STREET,
+                    None => "",
+                };
+                parts.push(Part {
+                    label: label.to_owned(),
+                    name: Vec::new(),
+                });
+            }
+            if let Some(part) = parts.last_mut() {
+                part.name.push(word.to_owned());
+            }
+            is_open = !is_number(word);
+        }
+    }
+    parts.sort_unstable();
+    parts
+}
+
+/// The parts of `new` that say something which `old` does not.
+fn additions<'a>(old: &[Part], new: &'a [Part]) -> Vec<&'a Part> {
+    let is_new = |part: &&Part| !old.iter().any(|it| it.covers(part));
+    new.iter().filter(is_new).collect()
+}
+
+/// False if the two name different houses, lanes, streets or hamlets. A hamlet or a street may
+/// have both a name and a number.
+fn are_compatible(one: &[Part], other: &[Part]) -> bool {
+    let apart = |these: &[Part], those: &[Part]| {
+        let mut added = additions(those, these);
+        added.retain(|part| !those.iter().any(|it| part.covers(it)));
+        Vec::from_iter(added.iter().map(|it| (it.label.clone(), it.is_numbered())))
+    };
+    let kinds = apart(one, other);
+    !apart(other, one).iter().any(|it| kinds.contains(it))
+}
+
+/// Whether `new` only repeats parts of `old`, in any order and spelling.
+pub(crate) fn implies_address(old: &str, new: &str) -> bool {
+    additions(&parts(old), &parts(new)).is_empty()
+}
+
+/// Whether `new` is less precise than `old`, only repeats some of its parts, or gives a hamlet for
+/// its street.
 pub(crate) fn is_vaguer_address(old: &str, new: &str) -> bool {
-    let is_known = |part: &str| old.split(',').any(|it| words(it) == words(part));
+    let (stored, row) = (parts(old), parts(new));
+    let (added, lost) = (additions(&stored, &row), additions(&row, &stored));
     precision(new) < precision(old)
-        || new.split(',').all(is_known)
-        || addresses_agree(old, new) && fold(new).len() < fold(old).len()
+        || added.is_empty()
+        || are_compatible(&stored, &row)
+            && added.iter().all(|it| it.is_hamlet())
+            && lost.iter().any(|it| it.label == STREET)
+}
+
+/// The same parts match, in any order. Other compatible addresses are undecided.
+pub(crate) fn compare_addresses(one: &str, other: &str) -> Agreement {
+    let (ours, theirs) = (parts(one), parts(other));
+    if ours == theirs && !ours.is_empty() {
+        return Agreement::Matches;
+    }
+    compare_words(one, other).max(Agreement::at_best_undecided(are_compatible(&ours, &theirs)))
 }
 
 /// Whether two texts can be the same address. One may leave out the start or end of the other.
+/// The replicated rules use this, so its results must not change.
 #[must_use]
 pub fn addresses_agree(one: &str, other: &str) -> bool {
-    compare_addresses(one, other) != Agreement::Contradicted
+    compare_words(one, other) != Agreement::Contradicted
 }
 
 /// Two spellings of the same words match. A text that is only a part of the other is undecided.
-pub(crate) fn compare_addresses(one: &str, other: &str) -> Agreement {
+fn compare_words(one: &str, other: &str) -> Agreement {
     if one == other || fold(one) == fold(other) && one.contains('/') == other.contains('/') {
         return Agreement::Matches;
     }
@@ -123,11 +279,50 @@ mod tests {
             ("đường Lê Lợi", "Tổ dân phố số 3", true),
             ("15 Lê Lợi, Khối 2", "đường Trần Phú", true),
             ("Số 5, ngõ 3, Khối 2", "Số 5, Khối 2", true),
+            (
+                "Số 42 đường Phong Định Cảng, Xóm 8",
+                "So 42 duong Phong Dinh Cang",
+                true,
+            ),
+            ("Số 42 đường Phong Định Cảng, Xóm 8", "SN 42 PĐC", true),
+            ("Ngõ 5 Nguyễn Du, Xóm 9", "Ngo 5 Nguyen Du, 9", true),
+            ("Ngõ 5 Nguyễn Du, Xóm 9", "Ngõ 5 Ng. Du", true),
+            ("Số 5 Lê Lợi", "đường Trần Phú, 9", true),
+            ("Số 5 Lê Lợi", "Số 5, Khối 2", true),
+            ("Xóm 8", "X.8", true),
+            ("Ngõ 5 Ng. Du", "Ngõ 5 Nguyễn Du", false),
+            ("Số 5 ngõ 3 Lê Lợi", "Số 3 Lê Lợi", false),
+            ("Số 15 Lê Lợi", "15 To Hieu", false),
+            ("Xóm 9", "Số 8 đường Kim Đồng", false),
+            ("Xóm 8", "9", false),
             ("Khối 2", "Khối 3", false),
             ("Khối 2", "Khối 2 số 15 Lê Lợi", false),
             ("Số 7, Xóm 3", "Số 3, Xóm 3", false),
         ] {
             assert_eq!(is_vaguer_address(old, new), is_vaguer, "{old}; {new}");
+        }
+    }
+
+    #[test]
+    fn only_another_part_of_the_same_kind_contradicts() {
+        use Agreement::{Contradicted, Matches, Undecided};
+        let home = "Số 15 Lê Lợi, Khối 2";
+        for (one, other, expected) in [
+            (home, "Khối 2, số 15 Lê Lợi", Matches),
+            (home, "15 Đ. Lê Lợi, Khối 2", Matches),
+            (home, "khoi so 02 so nha 15 pho Le Loi", Matches),
+            (home, "15 L. Lợi, K2", Undecided),
+            (home, "Tổ dân phố số 3", Undecided),
+            (home, "Số 2 Lê Lợi, Khối 15", Contradicted),
+            (home, "Số 15 Trần Phú", Contradicted),
+            (home, "Khối 3", Contradicted),
+            ("Xóm 9", "Số 8 đường Kim Đồng", Undecided),
+            ("Xóm Dương", "Xóm Đông", Contradicted),
+            ("Số 5, đường 7", "Số 7, đường 5", Contradicted),
+            ("12/3 Lê Lợi", "123 Lê Lợi", Contradicted),
+        ] {
+            assert_eq!(compare_addresses(one, other), expected, "{one}; {other}");
+            assert_eq!(compare_addresses(other, one), expected, "{other}; {one}");
         }
     }
 

@@ -4,7 +4,7 @@
 use super::GENERATED_HOUSEHOLD;
 use super::likeness::{is_same_name, is_same_text};
 use crate::person::timeline::Item;
-use crate::values::address::addresses_agree;
+use crate::values::address::implies_address;
 use crate::{
     BirthDate, Household, PersonData, PersonField, Place, RelatedPerson, Sex, TemporaryStay,
     UnitsOn, fold,
@@ -130,10 +130,8 @@ pub(super) fn place(units: UnitsOn<'_>, stored: &mut Place, row: &Place) {
     if !is_same_country || !has_units && !lies_in() {
         stored.clone_from(row);
     } else if let Some(new) = &row.detail {
-        let says_less = |old: &str| {
-            is_same_text(old, new.as_str())
-                || addresses_agree(old, new.as_str()) && fold(new.as_str()).len() < fold(old).len()
-        };
+        let says_less =
+            |old: &str| is_same_text(old, new.as_str()) || implies_address(old, new.as_str());
         if !stored.detail.iter().any(|it| says_less(it.as_str())) {
             stored.detail = Some(new.clone());
         }
