@@ -3,8 +3,14 @@
 use std::num::NonZeroU64;
 
 use banyan_domain::mistakes::update_entries;
-use banyan_domain::{FeatureLevel, ImportId, PersonId};
+use banyan_domain::person::{Classifier, RowTerms};
+use banyan_domain::{
+    Command, Ethnicity, FeatureLevel, IdempotencyKey, ImportId, Numbering, PersonData, PersonId,
+    RegisterPerson, Text, Timestamp,
+};
 
+use crate::fixtures::{envelope, today};
+use crate::one_pin::Country;
 use crate::story::Registry;
 use crate::words::{Given, fields};
 
@@ -65,4 +71,52 @@ fn level_four_stores_no_update() {
         Some(UPDATE),
     );
     assert!(registry.record(1).revision.update.is_none());
+}
+
+/// Whether an undated list enters an ethnic group into the first record.
+fn is_entered(registry: &Registry, ethnicity: &str) -> bool {
+    let (view, record) = (&registry.view, registry.record(1));
+    let mut data = PersonData::clone(&record.data);
+    data.ethnicity = Ethnicity::new(ethnicity).ok();
+    let form = RegisterPerson {
+        data: data.into(),
+        number: Numbering::Issued(record.pin.unwrap()),
+        death: None,
+        assumed: Vec::new(),
+    };
+    let mut sent = envelope(987_654, 0, Command::RegisterPerson(Box::new(form)));
+    sent.key = IdempotencyKey::new(Timestamp(1), [0; 10]);
+    let terms = RowTerms {
+        update: Text::new("a list").ok(),
+        ..RowTerms::default()
+    };
+    let country = Country {
+        view,
+        may_read: true,
+        is_partial: false,
+    };
+    let classifier = Classifier::new(view, country, today()).unwrap();
+    let verdict = classifier.classify(&sent, &terms).unwrap().unwrap();
+    verdict.correction.is_some()
+}
+
+#[test]
+fn a_reversal_bars_only_the_value_that_an_officer_took_back() {
+    for (update, undo) in [
+        (None, None),
+        (Some(UPDATE), None),
+        (Some(UPDATE), Some(UPDATE)),
+    ] {
+        let mut registry = Registry::default();
+        enter(&mut registry, MAN, None);
+        enter(
+            &mut registry,
+            "CorrectPerson; pin: #1; ethnicity: 02",
+            update,
+        );
+        assert!(!is_entered(&registry, "03"));
+        enter(&mut registry, "RevertEvent; pin: #1; event: 2", undo);
+        assert!(is_entered(&registry, "03"));
+        assert_eq!(is_entered(&registry, "02"), undo.is_some());
+    }
 }

@@ -6,6 +6,7 @@ use super::overlay::Overlay;
 use super::source::has_same_source;
 use super::{Record, Row};
 use crate::civil::entered::as_entered;
+use crate::mistakes::Standing;
 use crate::person::timeline::Item;
 use crate::{
     CalendarDate, CommandName, DocumentKind, PersonField, PersonRef, PersonVersion, Provenance,
@@ -34,7 +35,10 @@ pub(super) fn is_outdated(
             || item.value(&old) != item.value(&new);
         let was_exported = exported.is_some_and(|it| after.version <= it)
             && (row.terms.exported_time).is_none_or(|it| after.provenance.time <= it);
-        if !is_changed || was_exported || is_undone(after, record) {
+        if !is_changed
+            || was_exported
+            || Standing::of(after, &record.versions) == Standing::Reverted
+        {
             return false;
         }
         let repeats = overlay.repeats(item, &before.data) || overlay.repeats(item, &old);
@@ -43,6 +47,8 @@ pub(super) fn is_outdated(
         let is_newer = order == Some(Ordering::Greater);
         match cause_of(after) {
             Cause::Derived => repeats,
+            // After the undo of an update, its list may be mended and entered again.
+            Cause::Reversal => repeats && after.revision.update.is_none(),
             Cause::Correction
                 if is_from_list(&after.provenance, row)
                     || has_same_source(&after.provenance, row) =>
@@ -70,21 +76,11 @@ pub(super) fn ends_with_death(row: &Row<'_>, record: &Record, item: Item) -> boo
     is_whereabouts && record.newest.death.is_some() && row.form.death.is_none()
 }
 
-/// Whether a version belongs to the undo of an update, or was taken back by one. The list can then
-/// be mended and entered again.
-fn is_undone(version: &PersonVersion, record: &Record) -> bool {
-    let undoes = |it: &PersonVersion| {
-        it.revision.update.is_some()
-            && (it.revision.amends).is_some_and(|it| it.event == version.version)
-    };
-    version.revision.update.is_some()
-        && (version.provenance.command == CommandName::RevertEvent
-            || record.versions.iter().any(undoes))
-}
-
 enum Cause {
     /// Another record's form or correction, or an upgrade.
     Derived,
+    /// It bars only the value that it took back.
+    Reversal,
     Event,
     Correction,
 }
@@ -94,6 +90,11 @@ fn cause_of(version: &PersonVersion) -> Cause {
     match source.command {
         _ if version.is_upgrade() => Cause::Derived,
         CommandName::RegisterPerson | CommandName::AllotPin => Cause::Derived,
+        CommandName::RevertEvent
+            if (version.revision.amends).is_none_or(|it| it.date.is_none()) =>
+        {
+            Cause::Reversal
+        }
         // Only the corrected record has the reason.
         CommandName::CorrectPerson if source.reason.is_none() => Cause::Derived,
         CommandName::CorrectPerson => Cause::Correction,
