@@ -2,9 +2,10 @@
 
 use banyan_domain::person::{Classifier, Namesakes, RowClass, RowContext, RowDoubt, RowTerms};
 use banyan_domain::{
-    AllotPin, AreaCode, BirthDate, Command, Envelope, FeatureLevel, IdempotencyKey, MemoryView,
-    NameKey, Numbering, PersonData, PersonField, PersonId, PersonName, PersonVersion, Pin, Place,
-    RegisterPerson, Rejection, Sex, Text, Timestamp, View as _, ViewFault, WardCode,
+    AllotPin, AreaCode, BirthDate, Command, Envelope, FeatureLevel, Household, IdempotencyKey,
+    MemoryView, NameKey, Numbering, PersonData, PersonField, PersonId, PersonName, PersonVersion,
+    Pin, Place, RegisterPerson, Rejection, Relation, Sex, Text, Timestamp, View as _, ViewFault,
+    WardCode,
 };
 
 use crate::fixtures::{
@@ -192,6 +193,37 @@ fn either_side_may_lack_the_diacritics_or_the_day() {
     }
     assert!(!is_queried((name, day), ("Đỗ Thị Thủy", "1990")));
     assert!(!is_queried((name, day), (name, "1990-08-16")));
+}
+
+#[test]
+fn a_year_and_a_vaguer_relation_find_a_member_under_the_same_head() {
+    let member = |born: &str, relation: &str, head: &str| {
+        let (words, head) = (Text::new(relation).ok(), Some(named(head, None)));
+        PersonData {
+            household: Household::new(None, Relation::Other, words, head, Vec::new()).ok(),
+            ..person("Hồ Minh Khang", born, Sex::Male, &province("01"))
+        }
+    };
+    let terms = RowTerms {
+        is_numbered_by_position: true,
+        ..RowTerms::default()
+    };
+    for born in ["2014-05-19", "2014"] {
+        let known = member(born, "Cháu họ", "Hồ Sỹ Quang");
+        let view = registry(&[form(1, known, Numbering::Now)]);
+        let class = |head: &str| {
+            let country = Indexed(Country {
+                view: &view,
+                may_read: true,
+                is_partial: false,
+            });
+            let row = form(2, member("2014", "Cháu", head), Numbering::Now);
+            let classifier = Classifier::new(&view, country, today()).unwrap();
+            classifier.classify(&row, &terms).unwrap().unwrap().class
+        };
+        assert!(matches!(class("Hồ Sỹ Quang"), RowClass::Same), "{born}");
+        assert!(matches!(class("Chu Văn Thìn"), RowClass::Ambiguous(..)));
+    }
 }
 
 #[test]

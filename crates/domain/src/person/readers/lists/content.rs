@@ -3,8 +3,11 @@
 use std::sync::Arc;
 
 use super::age::{is_from_list, is_outdated};
-use super::likeness::{has_day, is_identical, is_same_name, is_same_text, is_similar};
+use super::likeness::{
+    has_day, is_identical, is_same_name, is_same_text, is_similar, lacks_only_day,
+};
 use super::overlay::{Overlay, is_stated, real_number};
+use super::precision::is_vaguer_household;
 use super::{
     Classifier, RIVALS_MAX, Record, Row, RowClass, RowContext, RowDoubt, RowKey, RowVerdict,
 };
@@ -88,6 +91,18 @@ fn is_namesake_at_home(stored: &PersonData, row: &PersonData) -> bool {
     (pairs.into_iter().flatten().any(|it| !is_other_relative(it))
         || mobile.is_some() && *mobile == row.contact.mobile)
         && stored.name.folded() == row.name.folded()
+}
+
+/// Whether a row that lacks the day of birth describes a version. A name and a year are common in
+/// one ward, but not in one family.
+fn is_found_by_year(row: &Row<'_>, version: &PersonVersion) -> bool {
+    let (stored, data) = (&*version.data, &*row.form.data);
+    lacks_only_day(stored, data)
+        && is_namesake_at_home(stored, data)
+        && !has_other_head(stored, data)
+        && !has_other_parents(stored, data)
+        && streets_agree(&stored.permanent_residence, &data.permanent_residence)
+        && !may_have_rival(row, version)
 }
 
 /// Whether a record could be a row's person, mistyped. `has_position`: it was registered from the
@@ -222,6 +237,10 @@ impl<C: RowContext> Classifier<'_, C> {
         else {
             // The record's own row is elsewhere in the list, so this is another person.
             let is_other = !is_listed || record.versions.iter().any(|it| has_rival(row, it));
+            let is_at_home = |it: &PersonVersion| is_found_by_year(row, it);
+            if !is_other && !has_pin && !row.terms.is_distinct && near().any(is_at_home) {
+                return Fit::Probable;
+            }
             let has_position =
                 record.first.provenance.document.number == row.sent.head.document.number;
             let resembles = |it: &PersonVersion| {
@@ -376,7 +395,11 @@ impl<C: RowContext> Classifier<'_, C> {
                     .any(|it| it.head().is_some() || real_number(it).is_some()),
                 _ => is_stated(item, data),
             };
-            let agrees = |it: &PersonData| overlay.apply(item, it).is_none();
+            let agrees = |it: &PersonData| {
+                (overlay.apply(item, it)).is_none_or(|new| {
+                    field == PersonField::Household && is_vaguer_household(it, &new)
+                })
+            };
             let has_value = match field {
                 PersonField::PermanentResidence => {
                     let (old, new) = (&entered.permanent_residence, &row.permanent_residence);

@@ -54,6 +54,13 @@ pub(super) fn is_identical(stored: &PersonData, row: &PersonData) -> bool {
         && is_same_name(&stored.name, &row.name)
 }
 
+/// Whether name and sex are the same, and the row has only the year of the stored birth date.
+pub(super) fn lacks_only_day(stored: &PersonData, row: &PersonData) -> bool {
+    row.birth_date == BirthDate::YearOnly(stored.birth_date.year())
+        && is_same_sex(stored, row)
+        && is_same_name(&stored.name, &row.name)
+}
+
 /// Whether one typing error could turn the stored name, birth date and sex into the row's.
 pub(super) fn is_similar(stored: &PersonData, row: &PersonData) -> bool {
     let (old, new) = (&stored.name, &row.name);

@@ -171,6 +171,12 @@ fn relative(old: Option<&RelatedPerson>, new: Option<&mut RelatedPerson>) {
     }
 }
 
+/// Whether `new` has the household of `old`, and only says less about it.
+pub(super) fn is_vaguer_household(old: &PersonData, new: &PersonData) -> bool {
+    let both = old.household.as_ref().zip(new.household.as_ref());
+    both.is_some_and(|(old, new)| household(old, new).as_ref() == Some(old))
+}
+
 /// `None` if the row's household has another head, or makes another person the head.
 fn household(old: &Household, new: &Household) -> Option<Household> {
     let mut head = new.head().cloned();
