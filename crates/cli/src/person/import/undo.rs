@@ -31,6 +31,9 @@ pub(crate) struct Shape {
     /// Of those, the records whose request was open before this run.
     #[serde(skip)]
     already_requested: usize,
+    /// Of those, an update's corrections that were taken back before this run.
+    #[serde(skip)]
+    already_reverted: usize,
     kept: Vec<Kept>,
 }
 
@@ -181,6 +184,7 @@ fn corrections(mut entries: Vec<v1::UpdateEntry>, shape: &mut Shape) -> Vec<Open
             UndoState::Closed => "the record has since been merged or voided",
             _ => {
                 shape.done += 1;
+                shape.already_reverted += 1;
                 continue;
             }
         };
@@ -257,8 +261,13 @@ fn text(taken: UndoStep, shape: &Shape) -> String {
         step,
         ..
     } = shape;
+    let earlier = match shape.already_reverted {
+        0 => String::new(),
+        count => format!(" {count} already undone,"),
+    };
     let mut text = format!(
-        "{records} records: {done} {step}, {} kept.",
+        "{records} records: {} {step},{earlier} {} kept.",
+        done - shape.already_reverted,
         shape.kept.len()
     );
     if taken == UndoStep::Request && shape.already_requested > 0 {
@@ -284,4 +293,27 @@ fn text(taken: UndoStep, shape: &Shape) -> String {
                  the same person: the same name, birth date and sex, and no other parents.";
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_undo_says_what_was_already_undone() {
+        let mut shape = Shape {
+            step: "reverted",
+            records: 1,
+            ..Shape::default()
+        };
+        let entry = v1::UpdateEntry {
+            taken_back: true,
+            ..Default::default()
+        };
+        assert!(corrections(vec![entry], &mut shape).is_empty());
+        assert_eq!(
+            text(UndoStep::Revert, &shape),
+            "1 records: 0 reverted, 1 already undone, 0 kept."
+        );
+    }
 }
