@@ -408,6 +408,7 @@ fn an_update_takes_households_whole_and_is_undone(desk: &Desk) {
     has(source, "D1/3");
     let listed = centre(desk, "import --list --json").answer("import --list");
     assert_eq!(listed["imports"][0]["id"], whole["import_id"]);
+    assert_eq!(listed["imports"][0]["list_number"], "D1");
     for _ in 0..2 {
         assert_eq!(undo_update(desk, &whole, 0)["done"], 3);
         assert_eq!(bloods(), json!(["A", "A", "A"]));

@@ -152,6 +152,7 @@ pub(super) async fn imports(page: Page, input: Input) -> Reply {
         html! {
             td { a href=(super::path(&it.id)) { (ui::time(it.time_ms)) } }
             td { (ui::join(" · ", [it.principal.clone(), page.unit_name(&it.area)])) }
+            td { (it.list_number) }
             td { (count(&page, it.records.into(), it.more_records)) }
             td {
                 @if it.void_requested { span.tag.warn { (page.t("import.has_requests")) } }
@@ -165,6 +166,7 @@ pub(super) async fn imports(page: Page, input: Input) -> Reply {
     let heads = [
         "import.time",
         "import.officer",
+        "import.list_number",
         "import.records",
         "field.status",
     ];

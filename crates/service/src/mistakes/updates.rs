@@ -68,9 +68,18 @@ fn summary(view: &ReadView, id: ImportId) -> Result<Option<v1::ImportSummary>, V
         records: COUNTED_MAX.min(others.len() + 1) as u32,
         more_records: others.len() == COUNTED_MAX,
         update: true,
+        list_number: list_of(made.document.number.as_str()).to_owned(),
         taken_back: entries.iter().any(|it| it.is_taken_back),
         ..Default::default()
     }))
+}
+
+/// Removes the line from a document number of the form `LIST/LINE`.
+fn list_of(number: &str) -> &str {
+    match number.rsplit_once('/') {
+        Some((list, line)) if line.parse::<u64>().is_ok() => list,
+        _ => number,
+    }
 }
 
 /// The corrections that an update made to some records. An import has none.
@@ -99,4 +108,15 @@ pub(crate) fn entries(
         }
     }
     Ok(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_number_has_no_line() {
+        assert_eq!(list_of("DS-77/2026/5"), "DS-77/2026");
+        assert_eq!(list_of("12/UBND"), "12/UBND");
+    }
 }

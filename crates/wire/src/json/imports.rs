@@ -22,6 +22,8 @@ pub struct ImportSummary {
     update: bool,
     /// One of an update's first 50 records has a correction that was taken back.
     taken_back: bool,
+    /// The document of an update's first correction, without the line.
+    list_number: Option<String>,
 }
 
 impl ImportSummary {
@@ -37,6 +39,7 @@ impl ImportSummary {
             voided: import.voided,
             update: import.update,
             taken_back: import.taken_back,
+            list_number: given(import.list_number.clone()),
         }
     }
 }

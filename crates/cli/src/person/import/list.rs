@@ -39,7 +39,7 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
         imports: all.iter().map(ImportSummary::of).collect(),
     };
     global.output().answer(&shape, || {
-        let mut rows = table(["id", "started", "by", "kind", "records", "undo"]);
+        let mut rows = table(["id", "started", "by", "kind", "list", "records", "undo"]);
         for it in &all {
             let undo = match (it.void_requested, it.voided) {
                 (true, _) => "requested",
@@ -53,6 +53,7 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
                 &moment::local(it.time_ms),
                 &it.principal,
                 if it.update { "update" } else { "import" },
+                &it.list_number,
                 &records,
                 undo,
             ]);
