@@ -129,6 +129,20 @@ impl Named {
         )
     }
 
+    /// [`Self::of`] for many places, which asks once for each combination of units.
+    pub(crate) async fn of_many(
+        session: &Session,
+        mut places: Vec<(v1::Place, Option<v1::Date>)>,
+    ) -> Self {
+        let mut seen = std::collections::BTreeSet::new();
+        places.retain_mut(|(it, _)| {
+            it.detail.clear();
+            seen.insert([&it.province, &it.district, &it.ward, &it.country].map(String::clone))
+        });
+        places.truncate(banyan_domain::values::limits::GET_UNITS_MAX);
+        Self::of(session, places.into_iter()).await
+    }
+
     /// Names the units of the places in a command.
     pub(crate) async fn of_command(session: &Session, command: Option<v1::Command>) -> Self {
         let mut command = command.unwrap_or_default();
@@ -140,7 +154,8 @@ impl Named {
     /// A place in words: address, ward, district, province, as they were called when it was written, and what they have become since. A code that no list has is shown
     /// as it is.
     pub(crate) fn describe(&self, place: &v1::Place) -> String {
-        let named = self.0.iter().find(|(known, _)| known == place);
+        let find = |place: &v1::Place| self.0.iter().find(|(known, _)| known == place);
+        let named = find(place).or_else(|| find(&codes(place)));
         let none = v1::PlaceUnits::default();
         let named = named.map_or(&none, |(_, named)| named);
         let mut parts = Vec::new();

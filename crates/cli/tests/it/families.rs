@@ -298,6 +298,7 @@ fn only_a_newer_list_changes_a_corrected_ward_back(desk: &Desk) {
     )
     .ends_with(0);
     for (date, expected) in [
+        ("--set issued=2026-04-01 --dry-run", "Nghệ An"),
         ("", "permanent_residence: skipped"),
         ("--set issued=2026-02-01", "permanent_residence: skipped"),
         ("--set issued=2026-04-01", "1 corrected"),

@@ -19,10 +19,11 @@ use super::dry_run::{failure, freshness};
 use super::rows::{Rows, unreadable};
 use super::{Import, Listed, print_notes};
 use crate::person::record::effects::{self, compared};
-use crate::person::record::{Change, difference};
+use crate::person::record::{Change, difference, places};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
+use crate::shell::session::{Session, Usual};
 use crate::units::names::Named;
 
 /// With `--update`.
@@ -77,7 +78,7 @@ struct Updated {
 }
 
 impl Shape {
-    fn add(&mut self, line: u64, outcome: &v1::Outcome) {
+    fn add(&mut self, line: u64, outcome: &v1::Outcome, units: &Named) {
         let (Some(v1::outcome::Result::Accepted(accepted)), Some(row)) =
             (&outcome.result, &outcome.row)
         else {
@@ -93,7 +94,7 @@ impl Shape {
         }
         self.is_undoable |= row.undoable;
         let [before, added, after] = stages_of(row).unwrap_or_default();
-        let between = |old, new| difference(old, new, &Named::default());
+        let between = |old, new| difference(old, new, units);
         self.updated.push(Updated {
             line,
             pin: accepted.pin.clone(),
@@ -104,9 +105,16 @@ impl Shape {
             additions: between(&before, &added),
             effects: accepted.effects.as_ref().map(Effects::of),
             effects_text: (accepted.effects.as_ref())
-                .map_or_else(String::new, |_| effects::text(accepted)),
+                .map_or_else(String::new, |_| effects::text(accepted, units)),
         });
     }
+}
+
+/// The places of the records that rows change, before and afterwards.
+fn places_in(outcomes: &[(u64, v1::Outcome)]) -> Vec<(v1::Place, Option<v1::Date>)> {
+    let changes = (outcomes.iter()).filter_map(|(_, it)| it.row.as_ref()?.change.as_ref());
+    let versions = changes.flat_map(|it| it.before.iter().chain(&it.after));
+    versions.flat_map(|it| places(it, &[])).collect()
 }
 
 /// The rows of a file, and where they go.
@@ -114,6 +122,8 @@ struct Update {
     rows: Vec<Row>,
     made: Timestamp,
     taker: Taker,
+    /// Names the units of places. JSON has their codes.
+    session: Option<Session>,
 }
 
 impl Update {
@@ -168,11 +178,19 @@ impl Update {
             ..options.clone()
         };
         for batch in self.batches(options).await? {
+            let mut outcomes = Vec::new();
             let mut add = |at: u64, outcome: &v1::Outcome| {
-                shape.add(self.rows[at as usize].line, outcome);
+                outcomes.push((self.rows[at as usize].line, outcome.clone()));
             };
-            let rejects = self.send(&batch, &whole, &mut add).await?;
-            for mut reject in rejects {
+            let rejects = self.send(&batch, &whole, &mut add).await;
+            let units = match &self.session {
+                Some(session) => Named::of_many(session, places_in(&outcomes)).await,
+                None => Named::default(),
+            };
+            for (line, outcome) in &outcomes {
+                shape.add(*line, outcome, &units);
+            }
+            for mut reject in rejects? {
                 let row = &self.rows[reject.line as usize];
                 reject.line = row.line;
                 // A faulty row is listed with its own faults, not with the refusal of its stand-in.
@@ -211,6 +229,9 @@ pub(super) async fn run(
         rows: rows.map_err(unreadable)?,
         made: key.made(),
         taker: destination.taker.clone().for_import(id),
+        session: (!global.output().json)
+            .then(|| Session::open(global, Usual::Nobody))
+            .transpose()?,
     };
     let mut shape = Shape {
         dry_run: import.dry_run,
@@ -225,7 +246,7 @@ pub(super) async fn run(
              `banyan import --list`.",
         )
     })?;
-    // An update does not use the reader's defaults.
+    // A default only fills an empty field, which the row's additions show.
     let notes = reader.notes_except(&[reasons::NOTE_NATIONALITY, reasons::NOTE_PROVINCE]);
     print_notes(global, &notes, &[]);
     let as_of = destination.stalest_dry_run().filter(|_| import.dry_run);

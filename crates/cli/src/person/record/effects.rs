@@ -10,14 +10,14 @@ use crate::shell::output::{printable, table, text_of};
 use crate::units::names::Named;
 
 /// The changes to records, households and cards, and the conflicts of a merge.
-pub(crate) fn text(accepted: &v1::Accepted) -> String {
+pub(crate) fn text(accepted: &v1::Accepted, units: &Named) -> String {
     let Some(effects) = &accepted.effects else {
         return String::new();
     };
     let mut text = conflicts(accepted, &effects.records);
     for effect in &effects.records {
         if let (Some(before), Some(after)) = (&effect.before, &effect.after) {
-            text += &record(before, after);
+            text += &record(before, after, units);
         }
     }
     if effects.more {
@@ -60,8 +60,8 @@ pub(crate) fn title(person: &v1::PersonVersion) -> String {
     )
 }
 
-fn record(before: &v1::PersonVersion, after: &v1::PersonVersion) -> String {
-    let mut changes = difference(before, after, &Named::default());
+fn record(before: &v1::PersonVersion, after: &v1::PersonVersion, units: &Named) -> String {
+    let mut changes = difference(before, after, units);
     let only_in = |these: &v1::PersonVersion, those: &v1::PersonVersion| {
         let findings = these
             .findings
