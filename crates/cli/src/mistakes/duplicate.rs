@@ -5,11 +5,12 @@ mod scan;
 
 use std::io::BufRead;
 
-use banyan_domain::PersonField;
 use banyan_domain::values::FaultReason;
+use banyan_domain::{FIELDS, PersonField};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, Subcommand};
 
+use crate::person::record::label;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
@@ -115,7 +116,11 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
 }
 
 pub(crate) fn field(name: &str) -> Result<String, FaultReason> {
-    PersonField::parse(&name.replace('-', "_")).map(|field| field.info().name.to_owned())
+    // `person get` shows some fields under other words.
+    let shown = name.replace(['-', '_'], " ");
+    let known = FIELDS.iter().find(|it| label(it.name) == shown);
+    let name = known.map_or(name, |it| it.name).replace('-', "_");
+    PersonField::parse(&name).map(|field| field.info().name.to_owned())
 }
 
 impl Decide {

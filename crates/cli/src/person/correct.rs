@@ -241,6 +241,8 @@ mod tests {
     fn a_confirmation_needs_no_other_change() {
         let correct = typed(&["--confirm", "father,marital-status"]).unwrap();
         assert_eq!(correct.confirm, ["father", "marital_status"]);
+        let shown = typed(&["--confirm", "nationality,birth registered"]).unwrap();
+        assert_eq!(shown.confirm, ["nationalities", "birth_registration_place"]);
         assert!(typed(&["--confirm", "uncle"]).is_err());
     }
 

@@ -250,7 +250,7 @@ fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData, marriage_ended: v1:
 }
 
 /// The label of a field. `person history --compare --json` prints these, so they do not change.
-fn label(name: &str) -> String {
+pub(crate) fn label(name: &str) -> String {
     let label = match name {
         "birth_date" => "born",
         "birth_place" => "born at",
