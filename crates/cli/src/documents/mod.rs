@@ -120,8 +120,8 @@ async fn issue(
 fn advice(mark: &Mark) -> String {
     let command = match mark.fact.as_str() {
         _ if mark.is_doubted => "person get",
-        "father" | "mother" => "parentage register",
-        "spouse" | "marital_status" => "marriage register",
+        "father" | "mother" => "parentage register` or `banyan person correct --confirm",
+        "spouse" | "marital_status" => "marriage register` or `banyan person correct --confirm",
         _ => "person correct --confirm",
     };
     format!("{} See `banyan {command}`.", English.advice(mark))
