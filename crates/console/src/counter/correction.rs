@@ -89,7 +89,12 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
         .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
         .refuse_if(!is_review && !input.checked(CONFIRMS) && is_same(&before, &after), "civil.unchanged");
     let accepted = Box::pin(form.run(&page, &input, command(&input, &after, &entries))).await?;
-    Ok(Box::pin(events::saved(&page, &input, TITLE, &accepted)).await)
+    let done = if is_same(&before, &after) {
+        "civil.check"
+    } else {
+        TITLE
+    };
+    Ok(Box::pin(events::saved(&page, &input, done, &accepted)).await)
 }
 
 fn filled(version: &v1::PersonVersion) -> Input {
