@@ -118,13 +118,15 @@ async fn issue(
 }
 
 fn advice(mark: &Mark) -> String {
-    let command = match mark.fact.as_str() {
-        _ if mark.is_doubted => "person get",
-        "father" | "mother" => "parentage register` or `banyan person correct --confirm",
-        "spouse" | "marital_status" => "marriage register` or `banyan person correct --confirm",
-        _ => "person correct --confirm",
+    let commands = match mark.fact.as_str() {
+        _ if mark.is_doubted => "`banyan person get`",
+        "father" | "mother" => "`banyan parentage register` or `banyan person correct --confirm`",
+        "spouse" | "marital_status" => {
+            "`banyan marriage register` or `banyan person correct --confirm`"
+        }
+        _ => "`banyan person correct --confirm`",
     };
-    format!("{} See `banyan {command}`.", English.advice(mark))
+    format!("{} See {commands}.", English.advice(mark))
 }
 
 /// A line of warning for a specimen, and otherwise nothing.

@@ -254,7 +254,7 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
             record::list(&accepted.candidates)
         );
     }
-    text + &record::effects::text(accepted, &crate::units::names::Named::default())
+    text + &record::effects::text(accepted, &names::Named::default())
 }
 
 #[cfg(test)]
