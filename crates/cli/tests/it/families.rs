@@ -298,6 +298,7 @@ fn only_a_newer_list_changes_a_corrected_ward_back(desk: &Desk) {
     )
     .ends_with(0);
     for (date, expected) in [
+        ("--set issued=2026-04-01 --dry-run", "Nghệ An"),
         ("", "permanent_residence: skipped"),
         ("--set issued=2026-02-01", "permanent_residence: skipped"),
         ("--set issued=2026-04-01", "1 corrected"),
@@ -408,6 +409,7 @@ fn an_update_takes_households_whole_and_is_undone(desk: &Desk) {
     has(source, "D1/3");
     let listed = centre(desk, "import --list --json").answer("import --list");
     assert_eq!(listed["imports"][0]["id"], whole["import_id"]);
+    assert_eq!(listed["imports"][0]["list_number"], "D1");
     for _ in 0..2 {
         assert_eq!(undo_update(desk, &whole, 0)["done"], 3);
         assert_eq!(bloods(), json!(["A", "A", "A"]));

@@ -511,7 +511,8 @@ impl<R: BufRead> Reader<R> {
                 Err(faults) => (Form::new(), faults),
             }
         };
-        self.layout.add_defaults(&mut form, &mut self.origin);
+        self.layout
+            .add_defaults(&mut form, &mut self.origin, self.is_update);
         faults.extend(EthnicCodes::convert(self.ethnic_codes, &mut form));
         Ok((form, faults))
     }
@@ -553,7 +554,7 @@ impl<R: BufRead> Reader<R> {
             context.households.interrupt();
         }
         // An export names every head, so another row with the same number must not supply one.
-        if self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
+        if is_exported || self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
             household::drop_headless(&mut form, tally);
         }
         let own = origin::own_places(layout, &form);
