@@ -1,12 +1,14 @@
 //! Turns expressions into claims for the service's comparer, and its outcomes into responses.
 
 use axum::http::HeaderValue;
+use banyan_domain::Pin;
 use banyan_domain::sharing::{Claim, NamePart};
 use banyan_domain::values::Agreement;
 use banyan_wire::person::claim_from_wire;
 use banyan_wire::v1;
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
+use crate::error::{Error, Result};
 use crate::expression::{Expression, Operator};
 use crate::reply::Reply;
 
@@ -23,6 +25,30 @@ pub(crate) fn claims(expressions: &[Expression]) -> Vec<Claim> {
         .iter()
         .flat_map(|it| [claim(it, &[]), claim(it, expressions)]);
     pairs.flatten().collect()
+}
+
+/// Refuses `=` or `!=` with a value that the attribute cannot have. It would differ from every
+/// record, so a misspelled `lifeStatus` would hide a death.
+pub(crate) fn require_possible(expression: &Expression) -> Result<()> {
+    let (name, value) = (expression.attribute_name.as_str(), &expression.value);
+    let text = value.as_str().unwrap_or_default();
+    let is_exact = matches!(expression.operator, Operator::Equal | Operator::NotEqual);
+    match claim(expression, &[]) {
+        Some(Claim::LifeStatus(_)) => {
+            attributes::number(text, LIFE_STATUSES).map_err(|rule| Error::invalid(name, rule))?;
+        }
+        Some(Claim::Impossible(_)) => {
+            // This names the notation where it can.
+            let given = Attributes::from_iter([(name.to_owned(), value.clone())]);
+            attributes::apply(v1::PersonData::default(), &given)?;
+            return Err(Error::invalid(name, "is not a valid value"));
+        }
+        None if name == "uin" && is_exact => {
+            Pin::parse(text).map_err(|rule| Error::invalid(name, rule))?;
+        }
+        _ => {}
+    }
+    Ok(())
 }
 
 /// The outcome of each expression, given a person's attributes and the outcomes of [`claims`].
@@ -98,4 +124,35 @@ pub(crate) fn verdict(outcomes: &[Agreement], reply: impl FnOnce(Agreement) -> R
         headers.insert("banyan-undecided", HeaderValue::from_static("true"));
     }
     Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_in_another_notation_is_refused() {
+        for (name, right, wrong) in [
+            ("lifeStatus", "DEAD", "deceased"),
+            ("gender", "M", "m"),
+            ("nationality", "VN,FR", "VNM"),
+            ("ethnicity", "01", "1"),
+            ("permanentResidence.province", "40", "040"),
+            ("permanentResidence.country", "VN", "VNM"),
+            ("mother.nationality", "VN", "VNM"),
+            ("uin", "001090000001", "1090000001"),
+        ] {
+            for operator in [Operator::Equal, Operator::NotEqual] {
+                let statuses = [right, wrong].map(|value| {
+                    let expression = Expression {
+                        attribute_name: name.into(),
+                        operator,
+                        value: value.into(),
+                    };
+                    require_possible(&expression).err().map(|it| it.status)
+                });
+                assert_eq!(statuses, [None, Some(400)], "{name}");
+            }
+        }
+    }
 }

@@ -10,7 +10,7 @@ use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
-use crate::claims::{claims, judge};
+use crate::claims::{claims, judge, require_possible};
 use crate::error::{Error, Result};
 use crate::expression::{Expression, Operator};
 use crate::request::Request;
@@ -364,6 +364,7 @@ fn validate(expressions: &[Expression]) -> Result<()> {
         if it.attribute_name == "dateOfBirth" {
             attributes::parse_date(value).map_err(invalid)?;
         }
+        require_possible(it)?;
     }
     Ok(())
 }
