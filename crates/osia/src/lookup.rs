@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::values::Agreement;
 use banyan_domain::{PersonId, Pin, Role};
 use banyan_service::pipeline::comparison::Comparing;
@@ -140,7 +139,7 @@ impl Request {
             attributes::field(&it.attribute_name)
                 .filter(|field| !purpose.released.iter().any(|it| it == field.label()))
         };
-        let identified = self.claim(
+        self.claim(
             &mut query,
             expressions.iter().filter(|it| unreleased(it).is_some()),
         )?;
@@ -149,8 +148,7 @@ impl Request {
         if !read.0.fields.is_empty() {
             read.1 = claims(expressions);
         }
-        let (mut response, outcomes) = self.call(read).await?;
-        response.matched.extend(identified);
+        let (response, outcomes) = self.call(read).await?;
         let verified = Vec::from_iter(
             (expressions.iter()).map(|it| Some(response.agreement(unreleased(it)?.label()))),
         );
@@ -162,12 +160,12 @@ impl Request {
         ))
     }
 
-    /// Adds claims to a query. Returns the fields that the query's identity already checks.
+    /// Adds claims to a query.
     fn claim<'a>(
         &self,
         query: &mut v1::QueryPersonRequest,
         expressions: impl Iterator<Item = &'a Expression>,
-    ) -> Result<Vec<String>> {
+    ) -> Result<()> {
         let mut claims = Attributes::new();
         for it in expressions {
             // Ranges would reveal the value, and the service takes every place to be in VN.
@@ -186,20 +184,8 @@ impl Request {
         }
         let status = attributes::number(attributes::text(&claims, "lifeStatus"), LIFE_STATUSES);
         query.claimed_life_status = status.map_err(|rule| Error::invalid("lifeStatus", rule))?;
-        let claimed = query.claimed.insert(with_whole_name(&claims)?.into());
-        let name = claimed
-            .name
-            .take_if(|it| query.name.as_ref() == Some(it))
-            .map(|_| SharedField::Name);
-        let born = claimed
-            .birth_date
-            .take_if(|it| query.birth_date == Some(*it))
-            .map(|_| SharedField::BirthDate);
-        Ok(name
-            .into_iter()
-            .chain(born)
-            .map(|it| it.label().into())
-            .collect())
+        query.claimed = Some(with_whole_name(&claims)?.into());
+        Ok(())
     }
 
     /// The persons who satisfy all expressions, each with their `personId`.

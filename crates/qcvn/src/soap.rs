@@ -152,7 +152,7 @@ impl Request {
             query: v1::QueryPersonRequest {
                 fields: shown.map(|it| it.label().into()).collect(),
                 only_fields: true,
-                ..query_of(&fields).map_err(invalid)?
+                ..query_of(&fields, is_verification).map_err(invalid)?
             },
             id,
             is_verification,
@@ -252,7 +252,10 @@ fn fields_of(operation: &Element) -> Result<BTreeMap<&'static str, &str>, Elemen
     Ok(fields)
 }
 
-fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, ElementFault> {
+fn query_of(
+    fields: &BTreeMap<&str, &str>,
+    is_verification: bool,
+) -> Result<v1::QueryPersonRequest, ElementFault> {
     let required = |name: &str| {
         fields
             .get(name)
@@ -287,22 +290,25 @@ fn query_of(fields: &BTreeMap<&str, &str>) -> Result<v1::QueryPersonRequest, Ele
             return Err(ElementFault::new("LifeStatus", rule));
         }
     };
+    let name = v1::PersonName {
+        family: name.family().into(),
+        middle: name.middle().into(),
+        given: name.given().into(),
+    };
+    // A name or date that is more precise than the record finds the person, but is not confirmed.
+    let claimed = v1::PersonData {
+        name: is_verification.then(|| name.clone()),
+        birth_date: is_verification.then_some(born),
+        cmnd: cmnd.unwrap_or_default().into(),
+        ..Default::default()
+    };
     Ok(v1::QueryPersonRequest {
         claimed_life_status: life_status.into(),
         purpose: required("MaDVC")?.into(),
         pin: pin.into(),
-        name: Some(v1::PersonName {
-            family: name.family().into(),
-            middle: name.middle().into(),
-            given: name.given().into(),
-        }),
+        name: Some(name),
         birth_date: Some(born),
-        claimed: cmnd.map(|it| {
-            Box::new(v1::PersonData {
-                cmnd: it.into(),
-                ..Default::default()
-            })
-        }),
+        claimed: Some(Box::new(claimed)),
         ..Default::default()
     })
 }

@@ -9,6 +9,7 @@ mod attachments;
 mod books;
 mod candidates;
 mod cards;
+mod claims;
 mod concerned;
 mod deletions;
 mod drafts;

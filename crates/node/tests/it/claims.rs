@@ -3,7 +3,7 @@
 use banyan_domain::values::Agreement::{self, Contradicted, Matches, Undecided};
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, data, name, with};
+use super::api::{Api, BANK, CENTRE, data, name, vinh, with};
 use super::integrators::{claim_by_soap, query};
 
 const FIELDS: [&str; 6] = [
@@ -147,4 +147,20 @@ fn every_interface_gives_the_same_outcome() {
             assert_eq!(found, expected, "{response}");
         }
     }
+}
+
+#[test]
+fn a_day_in_the_recorded_year_finds_the_person_but_is_not_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(json!({"identity_required": true}), json!(null));
+    let pin = api.person(data("Đổi", "1976", "male", &vinh()));
+    let identity = json!({"pin": pin, "name": name("Đổi"), "birth_date": "1976-05-05"});
+    assert_eq!(query(&api, identity).0, 200);
+    let attributes = json!({"fullName": "Tạ Đình Đổi", "dateOfBirth": "1976-05-05"});
+    assert_eq!(by_osia(&api, BANK, &pin, &attributes), [Undecided; 3]);
+    let response = claim_by_soap(&api, &pin, "");
+    assert!(
+        response.contains("<TonTai>false") && response.contains(r#"UnderReview="birth_date""#),
+        "{response}"
+    );
 }

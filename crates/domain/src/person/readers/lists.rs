@@ -11,11 +11,11 @@
 mod age;
 mod changes;
 mod content;
-mod likeness;
+pub(crate) mod likeness;
 mod namesakes;
 mod nation;
 mod overlay;
-mod precision;
+pub(crate) mod precision;
 mod source;
 
 use std::cell::{Cell, RefCell};

@@ -6,13 +6,15 @@ mod relatives;
 
 pub use relatives::ClaimedRelative;
 
+use crate::person::readers::lists::likeness::has_day;
+use crate::person::readers::lists::precision::is_shortened;
 use crate::person::{Certainty, Reading};
 use crate::units::PlaceOf;
 use crate::values::Agreement::{self, Contradicted, Matches, Undecided};
 use crate::values::address::compare_addresses;
 use crate::{
-    BirthDate, CalendarDate, Cmnd, CountryCode, FieldValue, LifeStatus, PersonData, PersonField,
-    PersonId, PersonName, Place, Sex, View, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, CommandName, CountryCode, FieldValue, LifeStatus, PersonField,
+    PersonId, PersonName, PersonVersion, Place, Sex, VersionNumber, View, ViewFault, fold,
 };
 
 /// What somebody says about one field. Parts that are left out are not compared.
@@ -51,7 +53,7 @@ pub enum Claim {
     Impossible(PersonField),
 }
 
-/// A part of a name.
+/// A part of a name, in the order in which they are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NamePart {
     /// The family name.
@@ -147,14 +149,14 @@ impl Comparer<'_> {
         Ok(match claim {
             Claim::Name(name) => names(data.name.as_str(), name.as_str(), self.fold_names),
             Claim::NamePart(part, text) => {
-                let held = match part {
-                    NamePart::Family => data.name.family(),
-                    NamePart::Middle => data.name.middle(),
-                    NamePart::Given => data.name.given(),
-                };
-                names(held, text, self.fold_names)
+                let mut parts = [data.name.family(), data.name.middle(), data.name.given()];
+                let held = std::mem::replace(&mut parts[*part as usize], text.as_str());
+                // Only the whole name shows whether the record lacks diacritics.
+                let may_be_true = may_stand_for(data.name.as_str(), &parts.join(" "));
+                Agreement::from(is_spelled(held, text, self.fold_names))
+                    .max(Agreement::at_best_undecided(may_be_true))
             }
-            Claim::BirthDate(date) => birth_dates(data.birth_date, *date),
+            Claim::BirthDate(date) => birth_dates(known_birth(self.view, record)?, *date),
             Claim::Code(field, code) if data.value(*field) == FieldValue::Code(Some(*code)) => {
                 Matches
             }
@@ -223,18 +225,41 @@ impl Comparer<'_> {
 }
 
 /// Whether the name and birth date that accompany a number are its holder's. Doubts do not count,
-/// because a doubted record must still be found.
-#[must_use]
+/// because a doubted record must still be found. So must one that knows less than the caller.
+///
+/// # Errors
+/// The state cannot be read.
 pub fn identifies(
-    data: &PersonData,
+    view: &dyn View,
+    holder: &PersonVersion,
     name: Option<&PersonName>,
     born: Option<BirthDate>,
     fold_names: bool,
-) -> bool {
+) -> Result<bool, ViewFault> {
+    let (held_name, held) = (holder.data.name.as_str(), known_birth(view, holder)?);
     // A PIN shows the year, so a year alone proves nothing if the day is on record.
-    let is_precise = |born: BirthDate| born.day().is_some() || data.birth_date.day().is_none();
-    name.is_none_or(|it| names(data.name.as_str(), it.as_str(), fold_names) == Matches)
-        && born.is_none_or(|it| is_precise(it) && birth_dates(data.birth_date, it) == Matches)
+    let is_precise = |born: BirthDate| born.day().is_some() || held.day().is_none();
+    Ok(
+        name.is_none_or(|it| names(held_name, it.as_str(), fold_names) != Contradicted)
+            && born.is_none_or(|it| is_precise(it) && birth_dates(held, it) != Contradicted),
+    )
+}
+
+/// The date of birth. 1 January stands for its year, unless the birth was registered with that day.
+fn known_birth(view: &dyn View, person: &PersonVersion) -> Result<BirthDate, ViewFault> {
+    let held = person.data.birth_date;
+    if held.day().is_none() || has_day(held) {
+        return Ok(held);
+    }
+    for record in person.all_records() {
+        if let Some(first) = view.version_at(record, VersionNumber(1))?
+            && first.provenance.command == CommandName::RegisterBirth
+            && first.data.birth_date == held
+        {
+            return Ok(held);
+        }
+    }
+    Ok(BirthDate::YearOnly(held.year()))
 }
 
 /// Compares a part that either side may lack.
@@ -246,9 +271,26 @@ fn part<T: PartialEq>(held: Option<T>, claimed: Option<T>) -> Agreement {
     }
 }
 
+fn names(held: &str, claimed: &str, fold_names: bool) -> Agreement {
+    if is_spelled(held, claimed, fold_names) {
+        return Matches;
+    }
+    Agreement::at_best_undecided(may_stand_for(held, claimed))
+}
+
+/// Whether the recorded name is a less precise form of the claimed one. Their first and last words
+/// must agree, or one long claim could try many names.
+fn may_stand_for(held: &str, claimed: &str) -> bool {
+    let ends = |name: &str| {
+        let first = name.split_whitespace().next().map(fold);
+        (first, name.rsplit([' ', '.']).next().map(fold))
+    };
+    ends(held) == ends(claimed) && is_shortened(claimed, held)
+}
+
 /// With `fold_names`, a name without diacritics matches, even if it keeps a Đ. One with wrong
 /// diacritics never does.
-fn names(held: &str, claimed: &str, fold_names: bool) -> Agreement {
+fn is_spelled(held: &str, claimed: &str, fold_names: bool) -> bool {
     let [held, claimed] = [held, claimed].map(|it| PersonName::spelling(it).replace("' ", "'"));
     let is_letter = |sign: &char| sign.is_ascii_alphabetic() || !sign.is_ascii();
     let is_plain = || {
@@ -256,7 +298,7 @@ fn names(held: &str, claimed: &str, fold_names: bool) -> Agreement {
         let mut letters = claimed.chars().filter(is_letter).zip(held);
         letters.all(|(claimed, held)| claimed.is_ascii() || claimed == 'đ' && held == 'đ')
     };
-    (held == claimed || fold_names && fold(&held) == fold(&claimed) && is_plain()).into()
+    held == claimed || fold_names && fold(&held) == fold(&claimed) && is_plain()
 }
 
 /// Papers write a year of birth as its 1 January.
@@ -274,7 +316,6 @@ fn dates(held: BirthDate, claimed: BirthDate) -> Agreement {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Nationalities;
 
     #[test]
     fn spellings_match_and_wrong_diacritics_do_not() {
@@ -292,25 +333,17 @@ mod tests {
     }
 
     #[test]
-    fn a_year_never_contradicts_its_days_and_identifies_only_without_one() {
-        for (held, claimed, outcome, is_enough) in [
-            ("1950-06-01", "1950", Matches, false),
-            ("1950-01-01", "1950", Matches, false),
-            ("1950", "1950", Matches, true),
-            ("1950", "1950-01-01", Matches, true),
-            ("1950", "1950-06-01", Undecided, false),
-            ("1950", "1951-01-01", Contradicted, false),
-            ("1950-06-01", "1950-01-01", Contradicted, false),
+    fn a_vaguer_name_contradicts_only_what_it_cannot_stand_for() {
+        for (held, claimed, outcome) in [
+            ("Tran Thi Luu", "Trần Thị Lựu", Undecided),
+            ("Hồ V. Bảy", "Hồ Văn Bảy", Undecided),
+            ("Ho Bay", "Hồ Văn Bảy", Undecided),
+            ("Tran Thi Luu", "Trần Thị Lan", Contradicted),
+            ("Tran Thi Luu", "Trần Thị Luu Lan", Contradicted),
+            ("Hồ V. Bảy", "Hồ Đình Bảy", Contradicted),
+            ("Lê Văn Thanh", "Lê Văn Thành", Contradicted),
         ] {
-            let [held, claimed] = [held, claimed].map(|it| BirthDate::parse(it).unwrap());
-            let data = PersonData::new(
-                PersonName::parse("Lô An").unwrap(),
-                held,
-                Sex::Male,
-                Nationalities::new(vec![CountryCode::VN]).unwrap(),
-            );
-            assert_eq!(birth_dates(held, claimed), outcome, "{held} {claimed}");
-            assert_eq!(identifies(&data, None, Some(claimed), false), is_enough);
+            assert_eq!(names(held, claimed, false), outcome, "{held} {claimed}");
         }
     }
 }

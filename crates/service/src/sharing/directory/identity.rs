@@ -2,7 +2,7 @@
 
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
-use banyan_domain::sharing::identifies;
+use banyan_domain::sharing::{Claim, identifies};
 use banyan_domain::values::Fault;
 use banyan_domain::{
     BirthDate, Cmnd, PersonId, PersonName, PersonVersion, Pin, VersionNumber, View, ViewFault,
@@ -73,6 +73,15 @@ impl Identity {
             && (self.cmnd.is_none() || purpose.terms.by_cmnd)
     }
 
+    /// Whether a claim only asks if the record confirms the given name or birth date.
+    pub(crate) fn includes(&self, claim: &Claim) -> bool {
+        match claim {
+            Claim::Name(name) => self.name.as_ref() == Some(name),
+            Claim::BirthDate(born) => self.born == Some(*born),
+            _ => false,
+        }
+    }
+
     pub(crate) fn require_complete(&self, purpose: &Grant) -> Result<(), ErrorDetail> {
         if purpose.identity_required && (self.name.is_none() || self.born.is_none()) {
             return Err(incomplete(
@@ -100,18 +109,24 @@ impl Identity {
         let (name, fold_names) = (self.name.as_ref(), purpose.terms.fold_names);
         let matches = !reading.read(|view| view.is_withdrawn(&holder))?
             && holder.pin.is_some()
-            && identifies(&holder.data, name, self.born, fold_names);
+            && reading.read(|view| identifies(view, &holder, name, self.born, fold_names))?;
         Ok((vec![holder.person], matches.then_some(holder)))
     }
 
     /// Whether the name and the birth date each agree with one of these versions. An agency may
     /// have learned of one correction but not of another.
-    pub(crate) fn is_among(&self, versions: &[PersonVersion], purpose: &Grant) -> bool {
-        let had = |name: Option<&PersonName>, born: Option<BirthDate>| {
-            let mut all = versions.iter();
-            all.any(|it| identifies(&it.data, name, born, purpose.terms.fold_names))
-        };
-        had(self.name.as_ref(), None) && had(None, self.born)
+    pub(crate) fn is_among(
+        &self,
+        view: &dyn View,
+        versions: &[PersonVersion],
+        purpose: &Grant,
+    ) -> Result<bool, ViewFault> {
+        let (mut had_name, mut had_date, fold_names) = (false, false, purpose.terms.fold_names);
+        for version in versions {
+            had_name |= identifies(view, version, self.name.as_ref(), None, fold_names)?;
+            had_date |= identifies(view, version, None, self.born, fold_names)?;
+        }
+        Ok(had_name && had_date)
     }
 
     /// The person's PIN, or an empty string if that is the one given.

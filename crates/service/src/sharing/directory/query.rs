@@ -57,7 +57,7 @@ pub(crate) async fn query_person(
         identity.is_allowed(it)
             && (request.card.is_none() || it.terms.card_status)
             && (request.only_fields || fields.is_subset(&it.released))
-            && claims.iter().all(|(field, _)| covers(field))
+            && (claims.iter()).all(|(field, claim)| covers(field) || identity.includes(claim))
     });
     let Some(purpose) = purpose else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);

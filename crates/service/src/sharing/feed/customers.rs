@@ -222,8 +222,8 @@ impl Batch<'_> {
                 return Ok(None);
             };
             let versions = versions_while_listed(view, &self.list, &holder)?;
-            let is_known =
-                identity.is_among(&versions, &self.purpose) && !view.is_withdrawn(&holder)?;
+            let is_known = identity.is_among(view, &versions, &self.purpose)?
+                && !view.is_withdrawn(&holder)?;
             Ok(is_known.then_some(holder))
         })
     }

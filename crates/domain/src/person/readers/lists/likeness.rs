@@ -21,7 +21,7 @@ pub(super) fn is_same_name(one: &PersonName, other: &PersonName) -> bool {
 }
 
 /// Whether the date has a day. 1 January often stands for an unknown one.
-pub(super) fn has_day(date: BirthDate) -> bool {
+pub(crate) fn has_day(date: BirthDate) -> bool {
     date.day()
         .is_some_and(|it| (it.month(), it.day()) != (1, 1))
 }

@@ -141,6 +141,11 @@ fn is_vaguer(field: PersonField, old: &PersonData, new: &PersonData) -> bool {
 
 /// Whether `new` lacks diacritics, or is `old` with words left out or cut to their initials.
 fn is_vaguer_name(old: &str, new: &str) -> bool {
+    new.is_ascii() && !old.is_ascii() || is_shortened(old, new)
+}
+
+/// Whether `new` is `old`, perhaps without diacritics, or with words left out or cut to initials.
+pub(crate) fn is_shortened(old: &str, new: &str) -> bool {
     fn words(name: &str) -> impl Iterator<Item = &str> {
         name.split([' ', ',', '.']).filter(|it| !it.is_empty())
     }
@@ -151,8 +156,7 @@ fn is_vaguer_name(old: &str, new: &str) -> bool {
     let mut known = words(old);
     // Beside other diacritics, "Thanh" for "Thành" is a correction.
     let is_respelled = fold(old) == fold(new) && !is_same_text(old, new);
-    new.is_ascii() && !old.is_ascii()
-        || !is_respelled && words(new).all(|word| known.any(|it| fits(it, word)))
+    !is_respelled && words(new).all(|word| known.any(|it| fits(it, word)))
 }
 
 fn relative(old: Option<&RelatedPerson>, new: Option<&mut RelatedPerson>) {

@@ -133,7 +133,7 @@ impl Comparer<'_> {
     fn former_name(&self, own: &PersonVersion, name: &PersonName) -> Result<Agreement, ViewFault> {
         for number in 1..own.version.get() {
             if let Some(then) = self.view.version_at(own.person, VersionNumber(number))?
-                && names(then.data.name.as_str(), name.as_str(), self.fold_names) == Matches
+                && names(then.data.name.as_str(), name.as_str(), self.fold_names) != Contradicted
             {
                 return Ok(Undecided);
             }
