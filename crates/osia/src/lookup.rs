@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::values::Agreement;
-use banyan_domain::{PersonId, Pin, Role};
+use banyan_domain::{FindingCode, PersonId, Pin, Role};
 use banyan_service::pipeline::comparison::Comparing;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, get_person_request::Number};
@@ -111,7 +111,11 @@ impl Request {
                 return Err(self
                     .refuse("outside the caller's area, only identity attributes can be checked"));
             }
-            let known = self.flagged(uin, attributes::of(&person));
+            let mut known = self.flagged(uin, attributes::of(&person));
+            let request = FindingCode::VoidRequested.label();
+            if person.findings.iter().any(|it| it.code == request) {
+                known.remove("uin");
+            }
             return Ok(judge(expressions, &known, &outcomes.concat()));
         }
         // A relative's own CMND is compared but not released, so one query gets one guess.
@@ -152,7 +156,11 @@ impl Request {
         let verified = Vec::from_iter(
             (expressions.iter()).map(|it| Some(response.agreement(unreleased(it)?.label()))),
         );
-        let known = self.flagged(uin, released(uin, response));
+        let is_doubted = response.agreement("pin") == Agreement::Undecided;
+        let mut known = self.flagged(uin, released(uin, response));
+        if is_doubted {
+            known.remove("uin");
+        }
         let judged = judge(expressions, &known, &outcomes.concat());
         let outcomes = verified.into_iter().zip(judged);
         Ok(Vec::from_iter(

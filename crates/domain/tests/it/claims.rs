@@ -1,9 +1,9 @@
-//! Claims about a record that is vague or in doubt.
+//! Claims about a record or a relative that is vague or in doubt.
 
 use banyan_domain::person::read;
-use banyan_domain::sharing::{Claim, Comparer, NamePart, identifies};
+use banyan_domain::sharing::{Claim, ClaimedRelative, Comparer, NamePart, identifies};
 use banyan_domain::values::Agreement::{self, Contradicted, Matches, Undecided};
-use banyan_domain::{BirthDate, PersonName};
+use banyan_domain::{BirthDate, PersonField, PersonName};
 
 use crate::fixtures::today;
 use crate::story::Registry;
@@ -69,5 +69,29 @@ fn a_name_identifies_a_record_that_lacks_its_diacritics() {
         for claim in [Claim::Name(name), given] {
             assert_eq!(compare(&it, 1, &claim), outcome, "{held}");
         }
+    }
+}
+
+#[test]
+fn a_relative_who_is_vague_or_may_be_void_is_undecided() {
+    let mother = "RegisterPerson; name: Trần Thị Lựu; born: 1990";
+    let child = "RegisterBirth; name: Lê Thị Bé; mother: Trần Thị Lựu of person 1";
+    let vague = "RegisterBirth; name: Lê Thị Bé; mother: Tran T. Luu";
+    for (lines, outcome) in [
+        (&[mother, child][..], Matches),
+        (
+            &[mother, child, "RequestVoid; pin: of person 1"][..],
+            Undecided,
+        ),
+        (&[mother, vague][..], Undecided),
+    ] {
+        let it = registry(lines);
+        let claimed = ClaimedRelative {
+            name: Some(it.record(1).data.name.clone()),
+            pin: it.record(1).pin,
+            ..Default::default()
+        };
+        let claim = Claim::Relative(PersonField::Mother, claimed);
+        assert_eq!(compare(&it, 2, &claim), outcome, "{lines:?}");
     }
 }

@@ -164,3 +164,18 @@ fn a_day_in_the_recorded_year_finds_the_person_but_is_not_confirmed() {
         "{response}"
     );
 }
+
+#[test]
+fn the_uin_of_a_record_that_may_be_void_is_not_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(json!({"released": ["name"]}), json!(null));
+    let pin = api.person(data("Đổi", "1976-05-05", "male", &vinh()));
+    let ask = || [BANK, CENTRE].map(|who| by_osia(&api, who, &pin, &json!({"uin": pin})));
+    assert_eq!(ask(), [[Matches; 3]; 2]);
+    api.accepts(
+        CENTRE,
+        "request_void",
+        json!({"pin": pin, "reason": "Test"}),
+    );
+    assert_eq!(ask(), [[Undecided; 3]; 2]);
+}

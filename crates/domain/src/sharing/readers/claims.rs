@@ -13,8 +13,9 @@ use crate::units::PlaceOf;
 use crate::values::Agreement::{self, Contradicted, Matches, Undecided};
 use crate::values::address::compare_addresses;
 use crate::{
-    BirthDate, CalendarDate, Cmnd, CommandName, CountryCode, FieldValue, LifeStatus, PersonField,
-    PersonId, PersonName, PersonVersion, Place, Sex, VersionNumber, View, ViewFault, fold,
+    BirthDate, CalendarDate, Cmnd, CommandName, CountryCode, FieldValue, FindingCode, LifeStatus,
+    PersonField, PersonId, PersonName, PersonVersion, Place, Sex, VersionNumber, View, ViewFault,
+    fold,
 };
 
 /// What somebody says about one field. Parts that are left out are not compared.
@@ -103,7 +104,11 @@ impl Comparer<'_> {
     /// The state cannot be read.
     pub fn compare(&self, claim: &Claim) -> Result<Agreement, ViewFault> {
         let (facts, field) = (self.facts, claim.field());
-        if facts.doubts(field.map_or("life_status", |it| it.info().name)) {
+        let may_be_void = facts
+            .relatives
+            .iter()
+            .any(|it| Some(it.field) == field && it.record.has_finding(FindingCode::VoidRequested));
+        if may_be_void || facts.doubts(field.map_or("life_status", |it| it.info().name)) {
             return Ok(Undecided);
         }
         let is_stated = field.is_none_or(|it| facts.certainty(it) == Certainty::Stated);
