@@ -493,3 +493,46 @@ fn a_list_needs_a_period_unless_its_purpose_is_suspended() {
     entry["suspended"] = json!(true);
     assert_eq!(api.entry(CENTRE, 1, entry).0, 200);
 }
+
+#[test]
+fn another_officers_widening_releases_nothing_that_waits() {
+    let (api, _) = start(json!({}), json!({}));
+    let officer = json!({"organisation": "bank", "role": "agency", "subject": "s"});
+    let account = json!({"id": "own", "officer": officer});
+    let purpose = |id: &str, released: &str, limit: u32| {
+        let purpose = json!({"title": "Tax", "legal_basis": "Law", "released": [released],
+            "daily_limit": limit, "miss_limit": 9});
+        json!({"id": id, "purpose": purpose})
+    };
+    let organisation = |purposes: &[&str]| {
+        let organisation = json!({"title": "Bank", "purposes": purposes});
+        json!({"id": "bank", "organisation": organisation})
+    };
+    let waiting = || {
+        let request = json!({"kind": "officer", "id": "own"});
+        let listed = api.ok(CENTRE, "/directory/list", &request);
+        let grants = listed["entries"][0]["waiting"].as_array().into_iter();
+        Value::from_iter(grants.flatten().map(|it| it["purpose"].clone()))
+    };
+    for (who, version, entry, expected) in [
+        (CENTRE, 0, purpose("aid", "name", 9), json!([])),
+        (CENTRE, 0, purpose("tax", "name", 9), json!([])),
+        (SECOND, 0, account.clone(), json!(["bank"])),
+        (CENTRE, 1, account.clone(), json!([])),
+        (SECOND, 1, organisation(&["bank", "tax"]), json!(["tax"])),
+        (
+            CENTRE,
+            2,
+            organisation(&["aid", "bank", "tax"]),
+            json!(["tax"]),
+        ),
+        (CENTRE, 2, account.clone(), json!([])),
+        (SECOND, 1, purpose("tax", "religion", 9), json!(["tax"])),
+        (CENTRE, 2, purpose("tax", "religion", 99), json!(["tax"])),
+        (CENTRE, 3, account, json!([])),
+        (CENTRE, 3, purpose("tax", "religion", 999), json!([])),
+    ] {
+        assert_eq!(api.entry(who, version, entry.clone()).0, 200, "{entry}");
+        assert_eq!(waiting(), expected, "{who} {entry}");
+    }
+}

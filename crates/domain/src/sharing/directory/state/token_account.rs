@@ -1,9 +1,13 @@
 //! One centre officer cannot give a purpose to an account that may be their own.
 //!
 //! An account reaches a purpose through three entries: its own, its organisation's and the
-//! purpose's. A version of these is *covered* unless the account's creator is its grantor and no
-//! second officer has approved the account since. The account may use what the last covered version
-//! and every later one allow. So a narrowing applies at once, and undoing it needs approval.
+//! purpose's. A version of these is *covered* unless the account's creator is the grantor of it or
+//! of an earlier one, and no second officer has approved the account since. The account may use
+//! what the last covered version and every later one allow. So a narrowing applies at once, and
+//! undoing it needs approval.
+//!
+//! An officer who widens an organisation or a purpose has not looked at the account, and so
+//! approves nothing. One who moves or resumes the account has, and covers its own entry.
 
 use crate::sharing::directory::{Details, DirectoryView as _, EntryVersion};
 use crate::{CalendarDate, Principal, Timestamp, VersionNumber, View, ViewFault};
@@ -66,10 +70,11 @@ impl TokenAccount {
             Details::Organisation(it) => it.purposes.contains(&purpose.entry.id),
             _ => false,
         };
+        let is_active = |it: &EntryVersion| !it.entry.suspended;
         if steps.any(|(newer, older)| newer.widens(Some(older)))
-            || !organisations.iter().all(grants)
-            || organisation.is_resumed_after(&organisations)
-            || purpose.is_resumed_after(&purposes)
+            || self.has_opened(organisation, &organisations, grants)
+            || self.has_opened(organisation, &organisations, is_active)
+            || self.has_opened(purpose, &purposes, is_active)
         {
             return Ok(None);
         }
@@ -88,11 +93,20 @@ impl TokenAccount {
         Ok(Some(usable))
     }
 
-    fn covers(&self, version: &EntryVersion) -> bool {
-        version.grantor.as_ref() != Some(&self.creator)
-            || self
-                .approved
-                .is_some_and(|it| version.provenance.time <= it)
+    fn is_grantor(&self, version: &EntryVersion) -> bool {
+        version.grantor.as_ref() == Some(&self.creator)
+    }
+
+    /// Whether `newest` passes a test, and the creator has made an `older` version pass it.
+    fn has_opened(
+        &self,
+        newest: &EntryVersion,
+        older: &[EntryVersion],
+        is_open: impl Fn(&EntryVersion) -> bool,
+    ) -> bool {
+        let mut steps = std::iter::once(newest).chain(older).zip(older);
+        is_open(newest)
+            && steps.any(|(new, old)| self.is_grantor(new) && is_open(new) && !is_open(old))
     }
 
     /// The versions before `newest`, back to the last covered one. `None` if none is covered.
@@ -101,17 +115,25 @@ impl TokenAccount {
         view: &dyn View,
         newest: &EntryVersion,
     ) -> Result<Option<Vec<EntryVersion>>, ViewFault> {
-        let mut versions = Vec::<EntryVersion>::new();
+        let (mut versions, mut count) = (Vec::<EntryVersion>::new(), 0);
         loop {
             let oldest = versions.last().unwrap_or(newest);
-            if self.covers(oldest) {
-                return Ok(Some(versions));
+            let is_own = self.is_grantor(oldest);
+            let is_approved = self.approved.is_some_and(|it| oldest.provenance.time <= it);
+            if is_approved || !is_own && oldest.entry.officer().is_some() {
+                break;
             }
             match oldest.previous(view)? {
                 Some(older) => versions.push(older),
-                None => return Ok(None),
+                None if is_own => return Ok(None),
+                None => break,
+            }
+            if is_own {
+                count = versions.len();
             }
         }
+        versions.truncate(count);
+        Ok(Some(versions))
     }
 }
 
@@ -128,10 +150,6 @@ impl EntryVersion {
 
     fn previous(&self, view: &dyn View) -> Result<Option<Self>, ViewFault> {
         self.earlier(view, self.version.get().saturating_sub(1))
-    }
-
-    fn is_resumed_after(&self, older: &[Self]) -> bool {
-        !self.entry.suspended && older.iter().any(|it| it.entry.suspended)
     }
 
     /// When an officer other than its creator last approved this account, or else when it was made.
