@@ -261,3 +261,25 @@ fn a_derived_change_is_sent_as_the_kind_that_it_amounts_to() {
         assert!(events.iter().all(|it| it["pin_only"].is_null()));
     }
 }
+
+#[test]
+fn an_event_lacks_the_doubt_that_a_later_request_in_another_record_raises() {
+    let api = Api::start(1, "");
+    let released = ["marital_status"];
+    grant(&api, &["MarriageRegistered"], "01", &released, json!(null));
+    let man = api.person(data("An", "1980-01-01", "male", &vinh()));
+    let woman = api.person(data("Hoà", "1980-01-01", "female", &ha_noi()));
+    let marriage = json!({"pin": man, "other_pin": woman, "date": "2012-06-15"});
+    api.accepts(CENTRE, "register_marriage", marriage);
+    let step = json!({"pin": man, "version": 2, "reason": "Wrong couple"});
+    let mut request = api.submission("revert_event", step);
+    request["command"]["request_revert"] = request["command"]["revert_event"].take();
+    api.ok(CENTRE, "/commands", &request);
+    let query = json!({"purpose": "bank", "pin": woman});
+    let answer = api.ok(BANK, "/persons/query", &query);
+    assert_eq!(answer["under_review"], json!(released));
+    assert_eq!(
+        members(&read(&api, &mut json!("start")), &["pin", "under_review"]),
+        json!([[woman, null]])
+    );
+}

@@ -335,7 +335,9 @@ impl Reader<'_> {
         let fields = &*fields;
         // No event follows on the first day of a stay.
         let mut facts = read(view, after, CalendarDate::in_viet_nam(time))?.with_later_stay();
-        facts.doubts.retain(|_| !fields.is_empty());
+        // Doubts from other records are those of the time of reading, and no event ends them.
+        let doubts = &mut facts.doubts;
+        doubts.retain(|it| !fields.is_empty() && !it.cause.is_from_others());
         let released = release(&facts, fields);
         let kept = after
             .merged_into()
