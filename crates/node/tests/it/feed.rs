@@ -283,3 +283,33 @@ fn an_event_lacks_the_doubt_that_a_later_request_in_another_record_raises() {
         json!([[woman, null]])
     );
 }
+
+#[test]
+fn a_customers_own_marriage_is_a_change_if_it_shows_in_a_released_field() {
+    let customers = json!({"customers_only": true, "listing_days": 365});
+    for (kind, released, terms, expected) in [
+        (
+            "PersonChanged",
+            "spouse",
+            &customers,
+            json!([["PersonChanged", null]]),
+        ),
+        ("PersonChanged", "name", &customers, json!([])),
+        ("DeathRecorded", "spouse", &customers, json!([])),
+        ("PersonChanged", "spouse", &Value::Null, json!([])),
+    ] {
+        let api = Api::start(1, "");
+        grant(&api, &[kind], "all", &[released], terms.clone());
+        let man = api.person(data("An", "1980-01-01", "male", &vinh()));
+        let woman = api.person(data("Hoà", "1980-01-01", "female", &vinh()));
+        if !terms.is_null() {
+            let listing = json!({"purpose": "bank", "add": [{"pin": woman}]});
+            api.ok(BANK, "/customers/change", &listing);
+        }
+        let marriage = json!({"pin": man, "other_pin": woman, "date": "2012-06-15"});
+        api.accepts(CENTRE, "register_marriage", marriage);
+        let events = read(&api, &mut json!("start"));
+        let heard = members(&events, &["kind", "pin_only"]);
+        assert_eq!(heard, expected, "{kind} {released} {terms}");
+    }
+}

@@ -209,6 +209,9 @@ impl Subscriber<'_> {
             && revised.len() < all.len()
             && revised.is_empty();
         made.retain(|it| is_granted(it) && !is_undoing);
+        if made.is_empty() && all.is_empty() && self.is_customers_change(step)? {
+            made.push(EventKind::PersonChanged);
+        }
         let deaths = before
             .and_then(|it| it.death.as_ref())
             .zip(after.death.as_ref());
@@ -225,6 +228,20 @@ impl Subscriber<'_> {
                 || before.is_some_and(|it| it.is_numbered_unlike(after)),
             gains_listing: step.absorbed().is_some() && !before.map_or(Ok(true), was_followed)?,
         })
+    }
+
+    /// Whether a customer's own event, such as a marriage, counts as a granted `PersonChanged`.
+    /// Without a list, that would name persons for an event that the grant does not include.
+    fn is_customers_change(&self, step: &Step) -> Read<bool> {
+        let may_count = self.customers.is_some()
+            && self.kinds.contains(&EventKind::PersonChanged)
+            && !self.declined.contains(&step.event.kind)
+            && step.after.since.is_some();
+        let Some(before) = step.before.as_ref().filter(|_| may_count) else {
+            return Ok(false);
+        };
+        let changed = step.changed_fields(self.view, before, self.released)?;
+        Ok(!changed.is_empty())
     }
 
     /// Returns the granted events that count after a step, and whether the subscriber held the

@@ -238,6 +238,15 @@ impl<A: Clone> Agency<A> {
             || may_doubt && grants([PersonCorrected, KinChanged])
     }
 
+    /// Whether an event changes a customer's released field, under a grant of such changes.
+    fn is_customers_change(&self, view: &MemoryView, event: Event) -> bool {
+        self.customers.is_some()
+            && self.kinds.contains(&EventKind::PersonChanged)
+            && !self
+                .changed_by(&Step::read(view, event).unwrap())
+                .is_empty()
+    }
+
     /// Whether a registration, a death that still counts or the latest derived change is granted,
     /// and follows an event.
     fn is_due(&self, person: &PersonVersion, view: &MemoryView, after: u64) -> bool {
@@ -269,7 +278,7 @@ impl<A: Clone> Agency<A> {
         has_died && self.kinds.contains(&EventKind::DeathRecorded)
             || events.any(|it| match it.kind {
                 EventKind::KinChanged => self.may_hear_derived(view, *it),
-                kind => self.kinds.contains(&kind),
+                kind => self.kinds.contains(&kind) || self.is_customers_change(view, *it),
             })
     }
 }

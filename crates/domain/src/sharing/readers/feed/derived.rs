@@ -58,7 +58,7 @@ impl Step {
 
     /// The released fields that differ, except those that neither version shows, such as a widow's
     /// late husband.
-    fn changed_fields(
+    pub(super) fn changed_fields(
         &self,
         view: &dyn View,
         before: &PersonVersion,
