@@ -3,7 +3,8 @@
 use banyan_domain::values::Agreement::{self, Contradicted, Matches, Undecided};
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, data, name, vinh, with};
+use super::api::{Api, BANK, CENTRE, SECOND, data, name, vinh, with};
+use super::feed::correct;
 use super::integrators::{claim_by_soap, query};
 
 const FIELDS: [&str; 6] = [
@@ -191,4 +192,20 @@ fn a_purpose_takes_a_complete_identity_that_it_neither_requires_nor_covers() {
     let attributes = json!({"fullName": "Tạ Đình Đổi", "dateOfBirth": "1976-05-05"});
     assert_eq!(by_osia(&api, BANK, &pin, &attributes), [Matches; 3]);
     assert!(claim_by_soap(&api, &pin, "").contains("<TonTai>true"));
+}
+
+#[test]
+fn a_card_is_found_by_its_document_number_after_the_pin_is_replaced() {
+    let api = Api::start(1, "");
+    api.bank(json!({"released": ["name"]}), json!({"card_status": true}));
+    let pin = api.person(data("Ba", "1990-02-03", "male", &vinh()));
+    let card = json!({"pin": pin, "step": "import", "existing": {"issued": "2024-05-04"}});
+    api.accepts(CENTRE, "card", card);
+    let claim = json!({"serial": pin[3..].parse::<u64>().unwrap(), "issued": "2024-05-04"});
+    let validity = || query(&api, json!({"pin": pin, "card": claim})).1["card"]["validity"].take();
+    assert_eq!(validity(), "valid");
+    correct(&api, &pin, json!({"birth_date": "1991-02-03"}));
+    let step = json!({"pin": pin, "expected_version": 2, "reason": "Year"});
+    api.accepts(SECOND, "reestablish_pin", step);
+    assert_eq!(validity(), "not_valid");
 }

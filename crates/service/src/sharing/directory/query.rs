@@ -145,15 +145,19 @@ fn card(
     issued: Option<CalendarDate>,
     today: CalendarDate,
 ) -> Result<(CardValidity, Option<CalendarDate>, bool), ViewFault> {
-    // The document number is the end of the PIN, so only the issue date tells which card is meant.
+    // The document number is the end of the card's PIN, so the issue date tells which one is meant.
     let is_number_of = |pin: Pin| pin.as_str().get(3..) == Some(format!("{serial:09}").as_str());
-    let is_document_number = issued.is_some() && person.pin.is_some_and(is_number_of);
+    let files = match serial {
+        0 => Vec::new(),
+        _ => view.files_of(person)?,
+    };
+    let is_document_number =
+        issued.is_some() && (files.iter()).any(|it| is_number_of(it.pin) && it.issued() == issued);
     let serial = (serial != 0 && !is_document_number).then_some(Serial(serial));
     let file = match (serial, issued) {
         (None, None) => view.delivered_card(person.person)?,
         (None, Some(issued)) => view.card_issued_on(person, issued)?,
-        (Some(serial), _) => view
-            .files_of(person)?
+        (Some(serial), _) => files
             .into_iter()
             .find(|it| serial.card() == it.id && (issued.is_none() || issued == it.issued())),
     };
