@@ -198,13 +198,13 @@ fn a_purpose_takes_a_complete_identity_that_it_neither_requires_nor_covers() {
 fn a_card_is_found_by_its_document_number_after_the_pin_is_replaced() {
     let api = Api::start(1, "");
     api.bank(json!({"released": ["name"]}), json!({"card_status": true}));
-    let pin = api.person(data("Ba", "1990-02-03", "male", &vinh()));
+    let pin = api.person(data("Ba", "1960-02-03", "male", &vinh()));
     let card = json!({"pin": pin, "step": "import", "existing": {"issued": "2024-05-04"}});
     api.accepts(CENTRE, "card", card);
     let claim = json!({"serial": pin[3..].parse::<u64>().unwrap(), "issued": "2024-05-04"});
     let validity = || query(&api, json!({"pin": pin, "card": claim})).1["card"]["validity"].take();
     assert_eq!(validity(), "valid");
-    correct(&api, &pin, json!({"birth_date": "1991-02-03"}));
+    correct(&api, &pin, json!({"birth_date": "1961-02-03"}));
     let step = json!({"pin": pin, "expected_version": 2, "reason": "Year"});
     api.accepts(SECOND, "reestablish_pin", step);
     assert_eq!(validity(), "not_valid");
