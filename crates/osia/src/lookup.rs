@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::values::Agreement;
-use banyan_domain::{PersonId, Pin, Role};
+use banyan_domain::{FindingCode, PersonId, Pin, Role};
 use banyan_service::pipeline::comparison::Comparing;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, get_person_request::Number};
 
 use crate::attributes::{self, Attributes, LIFE_STATUSES};
-use crate::claims::{claims, judge};
+use crate::claims::{claims, judge, require_possible};
 use crate::error::{Error, Result};
 use crate::expression::{Expression, Operator};
 use crate::request::Request;
@@ -112,7 +111,11 @@ impl Request {
                 return Err(self
                     .refuse("outside the caller's area, only identity attributes can be checked"));
             }
-            let known = self.flagged(uin, attributes::of(&person));
+            let mut known = self.flagged(uin, attributes::of(&person));
+            let request = FindingCode::VoidRequested.label();
+            if person.findings.iter().any(|it| it.code == request) {
+                known.remove("uin");
+            }
             return Ok(judge(expressions, &known, &outcomes.concat()));
         }
         // A relative's own CMND is compared but not released, so one query gets one guess.
@@ -124,23 +127,22 @@ impl Request {
         }
         let entry = self.granted_purpose().await?;
         let purpose = entry.purpose.unwrap_or_default();
-        let mut query = self.agency_query(
-            uin,
-            entry.id,
-            if purpose.identity_required {
-                expressions
-            } else {
-                &[]
-            },
-        )?;
-        narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
-        query.fields.retain(|it| purpose.released.contains(it));
         // The query itself compares what it does not release.
         let unreleased = |it: &Expression| {
             attributes::field(&it.attribute_name)
                 .filter(|field| !purpose.released.iter().any(|it| it == field.label()))
         };
-        let identified = self.claim(
+        // A name or birth date that the purpose does not cover can only be the query's identity.
+        let identifies = purpose.identity_required
+            || (expressions.iter())
+                .filter(|it| IDENTITY.contains(&it.attribute_name.as_str()))
+                .filter_map(unreleased)
+                .any(|field| !purpose.verified.iter().any(|it| it == field.label()));
+        let identity = if identifies { expressions } else { &[] };
+        let mut query = self.agency_query(uin, entry.id, identity)?;
+        narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
+        query.fields.retain(|it| purpose.released.contains(it));
+        self.claim(
             &mut query,
             expressions.iter().filter(|it| unreleased(it).is_some()),
         )?;
@@ -149,12 +151,15 @@ impl Request {
         if !read.0.fields.is_empty() {
             read.1 = claims(expressions);
         }
-        let (mut response, outcomes) = self.call(read).await?;
-        response.matched.extend(identified);
+        let (response, outcomes) = self.call(read).await?;
         let verified = Vec::from_iter(
             (expressions.iter()).map(|it| Some(response.agreement(unreleased(it)?.label()))),
         );
-        let known = self.flagged(uin, released(uin, response));
+        let is_doubted = response.agreement("pin") == Agreement::Undecided;
+        let mut known = self.flagged(uin, released(uin, response));
+        if is_doubted {
+            known.remove("uin");
+        }
         let judged = judge(expressions, &known, &outcomes.concat());
         let outcomes = verified.into_iter().zip(judged);
         Ok(Vec::from_iter(
@@ -162,12 +167,12 @@ impl Request {
         ))
     }
 
-    /// Adds claims to a query. Returns the fields that the query's identity already checks.
+    /// Adds claims to a query.
     fn claim<'a>(
         &self,
         query: &mut v1::QueryPersonRequest,
         expressions: impl Iterator<Item = &'a Expression>,
-    ) -> Result<Vec<String>> {
+    ) -> Result<()> {
         let mut claims = Attributes::new();
         for it in expressions {
             // Ranges would reveal the value, and the service takes every place to be in VN.
@@ -186,20 +191,8 @@ impl Request {
         }
         let status = attributes::number(attributes::text(&claims, "lifeStatus"), LIFE_STATUSES);
         query.claimed_life_status = status.map_err(|rule| Error::invalid("lifeStatus", rule))?;
-        let claimed = query.claimed.insert(with_whole_name(&claims)?.into());
-        let name = claimed
-            .name
-            .take_if(|it| query.name.as_ref() == Some(it))
-            .map(|_| SharedField::Name);
-        let born = claimed
-            .birth_date
-            .take_if(|it| query.birth_date == Some(*it))
-            .map(|_| SharedField::BirthDate);
-        Ok(name
-            .into_iter()
-            .chain(born)
-            .map(|it| it.label().into())
-            .collect())
+        query.claimed = Some(with_whole_name(&claims)?.into());
+        Ok(())
     }
 
     /// The persons who satisfy all expressions, each with their `personId`.
@@ -364,6 +357,7 @@ fn validate(expressions: &[Expression]) -> Result<()> {
         if it.attribute_name == "dateOfBirth" {
             attributes::parse_date(value).map_err(invalid)?;
         }
+        require_possible(it)?;
     }
     Ok(())
 }

@@ -3,7 +3,8 @@
 use banyan_domain::values::Agreement::{self, Contradicted, Matches, Undecided};
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, data, name, with};
+use super::api::{Api, BANK, CENTRE, SECOND, data, name, vinh, with};
+use super::feed::correct;
 use super::integrators::{claim_by_soap, query};
 
 const FIELDS: [&str; 6] = [
@@ -147,4 +148,64 @@ fn every_interface_gives_the_same_outcome() {
             assert_eq!(found, expected, "{response}");
         }
     }
+}
+
+#[test]
+fn a_day_in_the_recorded_year_finds_the_person_but_is_not_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(json!({"identity_required": true}), json!(null));
+    let pin = api.person(data("Đổi", "1976", "male", &vinh()));
+    let identity = json!({"pin": pin, "name": name("Đổi"), "birth_date": "1976-05-05"});
+    assert_eq!(query(&api, identity).0, 200);
+    let attributes = json!({"fullName": "Tạ Đình Đổi", "dateOfBirth": "1976-05-05"});
+    assert_eq!(by_osia(&api, BANK, &pin, &attributes), [Undecided; 3]);
+    let response = claim_by_soap(&api, &pin, "");
+    assert!(
+        response.contains("<TonTai>false") && response.contains(r#"UnderReview="birth_date""#),
+        "{response}"
+    );
+}
+
+#[test]
+fn the_uin_of_a_record_that_may_be_void_is_not_confirmed() {
+    let api = Api::start(1, "");
+    api.bank(json!({"released": ["name"]}), json!(null));
+    let pin = api.person(data("Đổi", "1976-05-05", "male", &vinh()));
+    let ask = || [BANK, CENTRE].map(|who| by_osia(&api, who, &pin, &json!({"uin": pin})));
+    assert_eq!(ask(), [[Matches; 3]; 2]);
+    api.accepts(
+        CENTRE,
+        "request_void",
+        json!({"pin": pin, "reason": "Test"}),
+    );
+    assert_eq!(ask(), [[Undecided; 3]; 2]);
+}
+
+#[test]
+fn a_purpose_takes_a_complete_identity_that_it_neither_requires_nor_covers() {
+    let api = Api::start(1, "");
+    api.bank(json!({"released": ["name"]}), json!(null));
+    let pin = api.person(data("Đổi", "1976-05-05", "male", &vinh()));
+    let born = json!({"pin": pin, "birth_date": "1976-05-05"});
+    assert_eq!(query(&api, born.clone()).0, 403);
+    assert_eq!(query(&api, with(born, json!({"name": name("Đổi")}))).0, 200);
+    let attributes = json!({"fullName": "Tạ Đình Đổi", "dateOfBirth": "1976-05-05"});
+    assert_eq!(by_osia(&api, BANK, &pin, &attributes), [Matches; 3]);
+    assert!(claim_by_soap(&api, &pin, "").contains("<TonTai>true"));
+}
+
+#[test]
+fn a_card_is_found_by_its_document_number_after_the_pin_is_replaced() {
+    let api = Api::start(1, "");
+    api.bank(json!({"released": ["name"]}), json!({"card_status": true}));
+    let pin = api.person(data("Ba", "1960-02-03", "male", &vinh()));
+    let card = json!({"pin": pin, "step": "import", "existing": {"issued": "2024-05-04"}});
+    api.accepts(CENTRE, "card", card);
+    let claim = json!({"serial": pin[3..].parse::<u64>().unwrap(), "issued": "2024-05-04"});
+    let validity = || query(&api, json!({"pin": pin, "card": claim})).1["card"]["validity"].take();
+    assert_eq!(validity(), "valid");
+    correct(&api, &pin, json!({"birth_date": "1961-02-03"}));
+    let step = json!({"pin": pin, "expected_version": 2, "reason": "Year"});
+    api.accepts(SECOND, "reestablish_pin", step);
+    assert_eq!(validity(), "not_valid");
 }
