@@ -120,7 +120,8 @@ async fn find(
         .find(|it| it.id == query.purpose && !it.suspended);
     let is_allowed = entry.and_then(|it| it.purpose).is_some_and(|it| {
         let covers = |field: &str| it.released.iter().chain(&it.verified).any(|it| it == field);
-        (query.claimed.iter().all(|it| it.cmnd.is_empty()) || covers("cmnd"))
+        (it.identity_required || covers("name") && covers("birth_date"))
+            && (query.claimed.iter().all(|it| it.cmnd.is_empty()) || covers("cmnd"))
             && (query.claimed_life_status == 0 || covers("life_status"))
     });
     let text = "MaDVC is not a purpose of your organisation, or does not cover the given fields";

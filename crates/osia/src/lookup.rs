@@ -127,21 +127,22 @@ impl Request {
         }
         let entry = self.granted_purpose().await?;
         let purpose = entry.purpose.unwrap_or_default();
+        let mut query = self.agency_query(
+            uin,
+            entry.id,
+            if purpose.identity_required {
+                expressions
+            } else {
+                &[]
+            },
+        )?;
+        narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
+        query.fields.retain(|it| purpose.released.contains(it));
         // The query itself compares what it does not release.
         let unreleased = |it: &Expression| {
             attributes::field(&it.attribute_name)
                 .filter(|field| !purpose.released.iter().any(|it| it == field.label()))
         };
-        // A name or birth date that the purpose does not cover can only be the query's identity.
-        let identifies = purpose.identity_required
-            || (expressions.iter())
-                .filter(|it| IDENTITY.contains(&it.attribute_name.as_str()))
-                .filter_map(unreleased)
-                .any(|field| !purpose.verified.iter().any(|it| it == field.label()));
-        let identity = if identifies { expressions } else { &[] };
-        let mut query = self.agency_query(uin, entry.id, identity)?;
-        narrow(&mut query, expressions.iter().map(|it| &*it.attribute_name));
-        query.fields.retain(|it| purpose.released.contains(it));
         self.claim(
             &mut query,
             expressions.iter().filter(|it| unreleased(it).is_some()),

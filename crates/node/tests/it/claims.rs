@@ -182,19 +182,6 @@ fn the_uin_of_a_record_that_may_be_void_is_not_confirmed() {
 }
 
 #[test]
-fn a_purpose_takes_a_complete_identity_that_it_neither_requires_nor_covers() {
-    let api = Api::start(1, "");
-    api.bank(json!({"released": ["name"]}), json!(null));
-    let pin = api.person(data("Đổi", "1976-05-05", "male", &vinh()));
-    let born = json!({"pin": pin, "birth_date": "1976-05-05"});
-    assert_eq!(query(&api, born.clone()).0, 403);
-    assert_eq!(query(&api, with(born, json!({"name": name("Đổi")}))).0, 200);
-    let attributes = json!({"fullName": "Tạ Đình Đổi", "dateOfBirth": "1976-05-05"});
-    assert_eq!(by_osia(&api, BANK, &pin, &attributes), [Matches; 3]);
-    assert!(claim_by_soap(&api, &pin, "").contains("<TonTai>true"));
-}
-
-#[test]
 fn a_card_is_found_by_its_document_number_after_the_pin_is_replaced() {
     let api = Api::start(1, "");
     api.bank(json!({"released": ["name"]}), json!({"card_status": true}));

@@ -61,12 +61,10 @@ impl Identity {
             .collect()
     }
 
-    /// Whether the purpose may learn that what is given is right. Any purpose takes a complete
-    /// identity, so that ceasing to require one breaks no client.
+    /// Whether the purpose may learn that what is given is right.
     pub(crate) fn is_allowed(&self, purpose: &Grant) -> bool {
         let checks = |field| {
             purpose.identity_required
-                || self.name.is_some() && self.born.is_some()
                 || purpose.released.contains(field)
                 || purpose.verified.contains(field)
         };
