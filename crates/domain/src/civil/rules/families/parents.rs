@@ -223,10 +223,11 @@ impl Family<'_> {
             let ward = self.after(at);
             let link = &ward.links[place];
             let death = self.end_by_death(at, (place, other));
-            let adopted = adopted_on(ward, link)
+            let adoption = adopted_on(ward, link)
                 .map(DeathDate::from)
-                .filter(|_| Feature::AdoptionEndsCare.indexes(self.work.features, ward.person))
-                .filter(|day| death.is_none_or(|(_, date)| !date.certainly_before(*day)));
+                .filter(|_| Feature::AdoptionEndsCare.indexes(self.work.features, ward.person));
+            let adopted =
+                adoption.filter(|day| death.is_none_or(|(_, date)| !date.certainly_before(*day)));
             let is_by_adoption = |it: &Link| it.ending() == Some(LinkEnding::Adoption);
             let stays_ended = adopted.is_some() && is_by_adoption(link);
             // The ward's own death or adoption does not undo the takeover.
@@ -235,7 +236,11 @@ impl Family<'_> {
                 && is_taken_by(ward, link, |it| lasts(ward, it) || is_by_adoption(it));
             let is_alive = died(self.after(other)).is_none();
             let replaced = link.ended.as_ref().filter(|_| is_taken && is_alive);
-            let replaced = replaced.map(|end| (LinkEnding::Termination, end.date));
+            let how = match adoption {
+                Some(_) if is_by_adoption(link) => LinkEnding::Adoption,
+                _ => LinkEnding::Termination,
+            };
+            let replaced = replaced.map(|end| (how, end.date));
             let adopted = adopted.map(|day| (LinkEnding::Adoption, day));
             let end = replaced.or(adopted).or(death);
             self.set_end(at, (place, other), end);

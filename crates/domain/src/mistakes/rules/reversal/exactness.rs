@@ -151,6 +151,13 @@ pub(crate) fn check(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFaul
         return Ok(());
     };
     let records = around(work, &event, change)?;
+    for (person, since) in records.iter().filter(|(_, since)| since.is_party) {
+        // A voiding has also closed the task of each namesake who might be the same person.
+        let mut findings = since.before().into_iter().flat_map(|it| &it.findings);
+        if event.is_voided() && findings.any(|it| it.duplicate() == Some(event.person)) {
+            stage(work, change, *person)?;
+        }
+    }
     for staged in &mut change.records {
         if let Some(since) = records.get(&staged.after.person) {
             reopen(work, since, staged);
@@ -207,6 +214,10 @@ fn around(
         if since.is_party || result(person).is_some() {
             let versions = Vec::from_iter(since.span().chain(result(person)));
             queue.extend(neighbours(work, &versions)?);
+            if person == event.person && event.is_voided() {
+                // A voiding finds namesakes by every name that the record has had.
+                queue.extend(neighbours(work, &Vec::from_iter(since.versions.iter()))?);
+            }
             for home in versions.iter().filter_map(|it| it.household()) {
                 // A household that the reversal founds is not stored yet.
                 if home.get() < work.counters.next_household && homes.insert(home) {
@@ -280,22 +291,33 @@ fn flag(
 ) -> Result<(), ViewFault> {
     let person = work.history(person)?[0].merged_into().unwrap_or(person);
     let finding = Finding::new(code, "history");
-    let mut results = change.records.iter_mut().map(|staged| &mut staged.after);
-    if let Some(result) = results.find(|after| after.person == person) {
-        if !result.findings.contains(&finding) {
-            result.findings.push(finding);
-        }
-        return Ok(());
-    }
-    let current = work.record(person)?;
-    if !current.is_closed() && !current.findings.contains(&finding) {
-        let (mut next, entered) = (work.successor(&current), opened(work, &current)?);
-        next.entered = entered.entered;
-        next.entered_mut().words = Words::between(&entered.data, &current.data);
-        next.findings.push(finding);
-        change.also(&current, next, EventKind::KinChanged);
+    let is_staged = change.records.iter().any(|it| it.after.person == person);
+    if (is_staged || !work.record(person)?.findings.contains(&finding))
+        && let Some(result) = stage(work, change, person)?
+        && !result.findings.contains(&finding)
+    {
+        result.findings.push(finding);
     }
     Ok(())
+}
+
+/// Returns a record's next version, which is added to the change unless the record is closed.
+fn stage<'c>(
+    work: &Work<'_>,
+    change: &'c mut Change,
+    person: PersonId,
+) -> Result<Option<&'c mut PersonVersion>, ViewFault> {
+    if change.records.iter().all(|it| it.after.person != person) {
+        let current = work.record(person)?;
+        if !current.is_closed() {
+            let (mut next, entered) = (work.successor(&current), opened(work, &current)?);
+            next.entered = entered.entered;
+            next.entered_mut().words = Words::between(&entered.data, &current.data);
+            change.also(&current, next, EventKind::KinChanged);
+        }
+    }
+    let mut results = change.records.iter_mut().map(|staged| &mut staged.after);
+    Ok(results.find(|after| after.person == person))
 }
 
 /// The finding of a kept record that stands for the task of a closed one.
