@@ -224,6 +224,12 @@ impl Households {
         all
     }
 
+    /// A household as it is to be, if the change has it.
+    pub(crate) fn staged(&self, id: HouseholdId) -> Option<&HouseholdVersion> {
+        let mut all = self.changed.iter().map(|(_, after)| after);
+        all.find(|it| it.household == id)
+    }
+
     /// All of them, as they were and as they are to be.
     pub(crate) fn changed(
         mut self,

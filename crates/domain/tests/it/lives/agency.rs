@@ -266,8 +266,15 @@ impl<A: Clone> Agency<A> {
     /// Whether the person, or a record that was ever merged with theirs, has had a granted event.
     fn has_granted_event(&self, person: &PersonVersion, view: &MemoryView) -> bool {
         let ties = [RelationshipRole::ClosedRecord, RelationshipRole::KeptRecord];
-        let merged = person.links.iter().filter(|it| ties.contains(&it.tie));
-        let records = Vec::from_iter(merged.map(|it| it.person).chain([person.person]));
+        let (mut records, mut queue) = (Vec::new(), vec![person.person]);
+        while let Some(next) = queue.pop() {
+            if !records.contains(&next) {
+                records.push(next);
+                let record = view.history(next).last().unwrap();
+                let merged = record.links.iter().filter(|it| ties.contains(&it.tie));
+                queue.extend(merged.map(|it| it.person));
+            }
+        }
         let has_died = records
             .iter()
             .any(|it| view.history(*it).any(|it| it.death.is_some()));

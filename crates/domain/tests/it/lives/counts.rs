@@ -144,9 +144,12 @@ impl Counts {
         );
         // A death does not count if the person lived abroad on its date.
         let deaths = || town.open().filter(|it| is_dead(it));
-        let deaths = deaths()
-            .filter(|it| !view.history(it.person).any(PersonVersion::is_emigrant))
-            .count() as i64..=deaths().count() as i64;
+        let has_emigrated = |person: &PersonVersion| {
+            let mut versions = person.all_records().flat_map(|it| view.history(it));
+            versions.any(PersonVersion::is_emigrant)
+        };
+        let deaths =
+            deaths().filter(|it| !has_emigrated(it)).count() as i64..=deaths().count() as i64;
         verdict.law(
             "deaths equal a recount",
             deaths.contains(&self.total(|it| it.deaths)),

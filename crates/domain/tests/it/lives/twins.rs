@@ -126,6 +126,8 @@ impl<'a> Side<'a> {
         // The card of a person who was wrongly dead or voided stays revoked, and the task says so.
         let tasks = self.tasks(record.person).into_iter();
         let tasks = tasks.filter(|it| *it != TaskKind::CardStaysRevoked);
+        // This one is the household's, whichever member it is listed under.
+        let tasks = tasks.filter(|it| *it != TaskKind::HeadMissing);
         facts.extend(tasks.map(|it| format!("task {it:?}")));
         facts.extend(record.residence.map(|residence| {
             let is_abroad = matches!(residence, Residence::Emigrated { .. });
@@ -143,6 +145,12 @@ impl<'a> Side<'a> {
                 .find(|it| it.person == record.person);
             let seat = seat.map(|it| (&it.to_head, it.gone));
             facts.insert(format!("under {head:?} as {seat:?}"));
+            let mut tasks = household
+                .members
+                .iter()
+                .flat_map(|it| self.tasks(it.person));
+            let lacks_head = tasks.any(|it| it == TaskKind::HeadMissing);
+            facts.extend(lacks_head.then(|| "task HeadMissing".into()));
         }
         facts
     }
@@ -178,12 +186,7 @@ impl<'a> Side<'a> {
         ]);
         let differing = parts.filter(|(_, is_same)| !is_same);
         let mut differences = Vec::from_iter(differing.map(|(name, _)| name.to_owned()));
-        let (ours, mut twin) = (self.facts(&one), other.facts(&two));
-        // A reinstated record is compared with its namesakes again, and this task says the result.
-        twin.extend(
-            ours.get(&format!("task {:?}", TaskKind::MayBeDuplicate))
-                .cloned(),
-        );
+        let (ours, twin) = (self.facts(&one), other.facts(&two));
         differences.extend(ours.difference(&twin).map(|it| format!("+{it}")));
         differences.extend(twin.difference(&ours).map(|it| format!("-{it}")));
         differences

@@ -9,7 +9,8 @@ use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
 use crate::indexes::Term;
-use crate::{Household, PersonId, PersonVersion, ViewFault};
+use crate::person::rules::earlier_record;
+use crate::{Finding, Household, PersonId, PersonVersion, ViewFault};
 
 /// Returns the records that these versions link or name, those that name them, and their namesakes.
 /// Members of a household are not among them.
@@ -33,6 +34,8 @@ pub(crate) fn neighbours(
         let mut terms = Vec::from_iter(merged.chain(version.pin).map(Term::of_named));
         terms.push(Term::of_listed(version.person));
         terms.extend(Term::of_identity(&data));
+        terms.extend(earlier_record::terms_across_reforms(work, &data));
+        persons.extend(version.findings.iter().filter_map(Finding::duplicate));
         let recoded = family.under_other_wards(&data);
         for form in recoded.iter().chain([&*data]) {
             searches.extend(family.searches_for_heads(form, Streets::Own));

@@ -9,7 +9,7 @@ mod spread;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::spread::Spread;
+use self::spread::{Spread, reseated};
 use super::event::{HouseholdPast, is_part_of, standing};
 use crate::civil::entered::{Words, as_entered};
 use crate::civil::rules::families::{neighbours, opened};
@@ -42,6 +42,8 @@ struct Since {
     later: usize,
     /// The event made a version of the record.
     is_party: bool,
+    /// A later request to take back another event is open.
+    has_other_request: bool,
 }
 
 impl Since {
@@ -61,8 +63,15 @@ impl Since {
                 && marks.is_none_or(|(own, reverted)| own.sequence >= reverted.sequence)
                 && !earlier.iter().any(|other| is_part_of(version, other))
         };
+        let later = made.unwrap_or_else(|| versions.iter().take_while(follows).count());
+        let request = versions[0].revision.request;
+        let has_other_request = request.is_some_and(|(asked, by)| {
+            versions[..later].iter().any(|it| it.version == by)
+                && made.is_none_or(|at| versions[at].version != asked.event)
+        });
         Ok(Self {
-            later: made.unwrap_or_else(|| versions.iter().take_while(follows).count()),
+            later,
+            has_other_request,
             is_party: made.is_some(),
             versions,
         })
@@ -101,6 +110,7 @@ impl Since {
         self.then().is_none_or(|then| {
             !read_alike(then, &self.versions[0])
                 || has_merged_since(then, &self.versions[0])
+                || self.has_other_request
                 || self.events().any(is_significant)
         })
     }
@@ -170,7 +180,15 @@ pub(crate) fn check(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFaul
     } else {
         let touched = records.iter().filter(|(_, since)| since.is_touched());
         let spread = Spread::of(work, &event, &touched.map(|(person, _)| *person).collect())?;
-        inexact.extend(unrestored(&records, change, !spread.reached.is_empty()));
+        let is_disturbed = !spread.reached.is_empty();
+        inexact.extend(unrestored(&records, change, is_disturbed));
+        inexact.extend(unrestored_seats(
+            work,
+            &event,
+            &records,
+            change,
+            is_disturbed,
+        )?);
         inexact.extend(spread.reached.into_keys());
         if spread.is_cut_short {
             flag(work, change, event.person, FindingCode::TooManyCandidates)?;
@@ -214,8 +232,8 @@ fn around(
         if since.is_party || result(person).is_some() {
             let versions = Vec::from_iter(since.span().chain(result(person)));
             queue.extend(neighbours(work, &versions)?);
-            if person == event.person && event.is_voided() {
-                // A voiding finds namesakes by every name that the record has had.
+            if person == event.person {
+                // Namesakes are found by every name and ward that the record has had.
                 queue.extend(neighbours(work, &Vec::from_iter(since.versions.iter()))?);
             }
             for home in versions.iter().filter_map(|it| it.household()) {
@@ -253,6 +271,28 @@ fn unrestored(
         is_disturbed && since.is_party || !since.before().is_some_and(|it| read_alike(it, result))
     });
     unrestored.map(|(person, _)| *person).collect()
+}
+
+/// The same for the members of the households that the event changed.
+fn unrestored_seats(
+    work: &Work<'_>,
+    event: &PersonVersion,
+    records: &BTreeMap<PersonId, Since>,
+    change: &Change,
+    is_disturbed: bool,
+) -> Result<Vec<PersonId>, ViewFault> {
+    let parties = records.values().filter(|since| since.is_party);
+    let homes = parties.filter_map(|since| since.before()?.household());
+    let mut members = Vec::new();
+    for home in BTreeSet::from_iter(homes) {
+        let past = HouseholdPast::read(work, home, event)?;
+        if let Some((before, made)) = past.before.zip(past.made) {
+            let stored = work.household(home)?;
+            let result = change.households.staged(home).unwrap_or(&stored);
+            members.extend(reseated(&before, if is_disturbed { &made } else { result }));
+        }
+    }
+    Ok(members)
 }
 
 /// Restores the findings that the event closed, unless a later correction would have closed them.

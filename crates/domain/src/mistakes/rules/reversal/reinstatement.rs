@@ -4,6 +4,7 @@ use super::event::{Event, Party};
 use super::{Stop, blocked_by, links, residence};
 use crate::cards::{CardState, CardView as _};
 use crate::civil::rules::reciprocal_links::half_of;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
 use crate::mistakes::rules::merged_links::ended_before;
@@ -54,7 +55,14 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
         .iter()
         .filter(|it| it.tie.is_of_records())
         .map(|it| it.person);
-    let duplicates = earlier_record::matching(work, &party.next.data, &Vec::from_iter(compared))?;
+    let mut duplicates = Vec::new();
+    for other in earlier_record::matching(work, &party.next.data, &Vec::from_iter(compared))? {
+        // From level 5, the flags from before the voiding are restored with the other tasks.
+        let changed = work.record(other)?.provenance.position.index;
+        if !work.has(Feature::CheckedReversals) || changed > party.made.provenance.position.index {
+            duplicates.push(other);
+        }
+    }
     party
         .next
         .findings
@@ -92,6 +100,11 @@ fn relink(work: &Work<'_>, event: &mut Event, at: usize) -> Result<(), Stop> {
     };
     let link = event.subject().next.links[at].clone();
     if ended_by_void(event.subject(), &link).is_none() {
+        return Ok(());
+    }
+    // An earlier voiding may have ended a link between the same two.
+    let is_alike = |it: &Link| it.holds() && (it.tie, it.person) == (link.tie, link.person);
+    if work.has(Feature::CheckedReversals) && event.subject().next.links.iter().any(is_alike) {
         return Ok(());
     }
     let other = event

@@ -68,10 +68,10 @@ fn changed_with(
     let (mut others, mut changed) = (neighbours(work, &span)?, Vec::new());
     // Readers show these in records that get no version, such as those of the dead.
     let is_read_through = |it: &&PersonVersion| {
-        use CommandName::{AllotPin, ChangeHead, ReestablishPin};
+        use CommandName::{AllotPin, ChangeHead, ReestablishPin, VoidRecord};
         matches!(
             it.provenance.command,
-            AllotPin | ReestablishPin | ChangeHead
+            AllotPin | ReestablishPin | ChangeHead | VoidRecord
         )
     };
     if let Some(version) = later.iter().rfind(is_read_through) {
@@ -89,7 +89,10 @@ fn changed_with(
     for other in others {
         let theirs = work.history(other)?;
         let recent = theirs.iter().take_while(|it| index(it) >= from);
-        let first = recent.filter(|it| is_shared(it)).last();
+        // A new form is compared with the record as it is by then.
+        let first = recent
+            .filter(|it| is_shared(it) || it.version.get() == 1)
+            .last();
         changed.extend(first.map(|version| (index(version), other)));
     }
     Ok(changed)
@@ -97,7 +100,7 @@ fn changed_with(
 
 /// The members whose head, address or relation differs between two versions of a household. Their
 /// own records need not have changed.
-fn reseated(before: &HouseholdVersion, after: &HouseholdVersion) -> Vec<PersonId> {
+pub(super) fn reseated(before: &HouseholdVersion, after: &HouseholdVersion) -> Vec<PersonId> {
     let is_whole = before.head() != after.head() || before.place != after.place;
     let members = before.members.iter();
     let changed = members.filter(|it| is_whole || !after.members.contains(it));
