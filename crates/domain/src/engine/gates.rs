@@ -210,6 +210,18 @@ features! {
     IssuedPinLater: RELEASE_0_5, Enabled;
     /// Versions name the update from a list that made them, so that it can be undone as a whole.
     UndoableUpdates: RELEASE_0_5, Enabled;
+    /// A household stores its number, and keeps it through a move within its ward.
+    HouseholdNumbers: RELEASE_0_5, Migration;
+    /// A member whose head is not found gets a task, and numbers are compared by their meaning.
+    WaitingMembers: RELEASE_0_5, Migration;
+    /// Each temporary residence holds for its own term, and names its host.
+    StayTerms: RELEASE_0_5, Enabled;
+    /// Documents state the current address that follows from the stay or absence in force.
+    CurrentAddress: RELEASE_0_5, Enabled;
+    /// One notice covers several guests, including those who have only a passport.
+    GuestLists: RELEASE_0_5, Enabled;
+    /// An office corrects a registered street address or relation without a move.
+    ResidenceCorrections: RELEASE_0_5, Enabled;
 }
 
 impl Feature {
