@@ -240,6 +240,9 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
                 ": later events may have depended on this one; each record to check has a task"
             }
             "TOO_MANY_CANDIDATES" => ": check for a missed duplicate, relative or household",
+            "HEAD_NOT_FOUND" => {
+                ": enter the head, correct the household on this form, or use `household join`"
+            }
             "MERGE_CONFLICT" => ": the two records differ",
             _ => ": kept as written",
         };

@@ -23,6 +23,7 @@ mod lists;
 mod live;
 mod lives;
 mod lost_majority;
+mod mended_rows;
 mod mistakes;
 mod offline;
 mod operations;

@@ -99,6 +99,7 @@ fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
         Repair::FamilyLinked
         | Repair::FamilyDerived
         | Repair::LimitLifted
+        | Repair::WaitingMemberSettled
         | Repair::FamilyRechecked => Some("counter.upgrade_family"),
         Repair::ChangeRestored => Some("counter.upgrade_change"),
         Repair::NationalityRestored => Some("counter.upgrade_nationality"),

@@ -177,6 +177,10 @@ fn actions(
             form("command.EndAbsence", "end-absence"),
         ],
         Some(TaskKind::HeadMissing) => vec![form("command.ChangeHead", "head")],
+        Some(TaskKind::HeadNotFound) => vec![
+            tab("tasks.review", "correct"),
+            form("command.JoinHousehold", "join"),
+        ],
         Some(TaskKind::MayBeDuplicate) => vec![tab("tasks.compare", "duplicate")],
         Some(TaskKind::VoidRequested) if is_centre => vec![form("tasks.void", "void")],
         None if subject.pin.is_empty() => vec![form("command.AllotPin", "allot-pin")],

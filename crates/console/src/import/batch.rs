@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use axum::extract::{Multipart, State};
 use axum::response::{Html, IntoResponse as _};
 use banyan_domain::law::policy::Denial;
-use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
+use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
 use banyan_import::pipeline::import_id;
 use banyan_io::expansion;
@@ -251,10 +251,12 @@ fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verd
             &[&page.language.fields(&report.outdated)],
         ));
     }
+    // A later row may be the head. A member who is still waiting afterwards has a task.
     remarks.extend(
         accepted
             .findings
             .iter()
+            .filter(|it| it.code != FindingCode::HeadNotFound.label())
             .map(|it| person::finding_text(page, it)),
     );
     (status, remarks)

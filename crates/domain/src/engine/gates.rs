@@ -181,9 +181,9 @@ features! {
     /// A guardian's wards have a limit of their own, and do not count towards that of links.
     WardsCountApart: RELEASE_0_5, Migration;
     /// A household number also leads to a head under its ward's other codes.
-    HouseholdsAcrossReforms: RELEASE_0_5, Enabled;
+    HouseholdsAcrossReforms: RELEASE_0_5, Migration;
     /// Only the street address decides between heads with one name and household number.
-    NamesakeHeads: RELEASE_0_5, Enabled;
+    NamesakeHeads: RELEASE_0_5, Migration;
     /// A reversal reopens what its event closed, and flags the records that it may not restore.
     CheckedReversals: RELEASE_0_5, Enabled;
     /// A record keeps which values were only assumed, and a correction can confirm them.

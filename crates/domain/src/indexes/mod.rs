@@ -5,6 +5,7 @@
 
 pub(crate) mod book;
 pub(crate) mod name_forms;
+mod numbers;
 mod quality;
 pub(crate) mod rows;
 pub(crate) mod rules;
@@ -14,10 +15,11 @@ mod term;
 
 pub use book::{book_year, document_key};
 pub use name_forms::NameForm;
+pub(crate) use numbers::Numbers;
+pub use numbers::number_terms;
 pub use quality::{Measure, QualityCounts};
 pub use rows::row_terms;
 pub use search::{SearchKey, SearchValue, search_entries};
-pub use streets::street_term;
 pub use term::Term;
 
 /// A BLAKE3 prefix over texts that contain no zero byte.

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
-use crate::indexes::{QualityCounts, Term, street_term};
+use crate::indexes::{QualityCounts, Term, number_terms};
 use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -133,14 +133,20 @@ impl<'a> Indexer<'a> {
         self.add_term(term, version.person)
     }
 
-    /// Adds the [`street_term`] of `after`, unless its indexed predecessor has it.
-    pub(crate) fn add_street(
+    /// Adds the [`number_terms`] that `after` has and its indexed predecessor lacks.
+    pub(crate) fn add_number(
         &mut self,
         before: Option<&PersonVersion>,
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
-        let new = street_term(after).filter(|it| before.and_then(street_term) != Some(*it));
-        new.map_or(Ok(()), |term| self.add_term(term, after.person))
+        let mut terms = number_terms(after);
+        if let Some(before) = before.filter(|_| !terms.is_empty()) {
+            let known = number_terms(before);
+            terms.retain(|term| !known.contains(term));
+        }
+        terms
+            .into_iter()
+            .try_for_each(|term| self.add_term(term, after.person))
     }
 
     pub(crate) fn finish(self) -> impl Iterator<Item = Mutation> {

@@ -2,13 +2,14 @@
 
 use std::fmt;
 
-use super::{hash, streets};
+use super::{Numbers, hash, streets};
 use crate::civil::entered::as_entered;
+use crate::person::GENERATED_HOUSEHOLD;
 use crate::values::letters::lower;
 use crate::values::order::order_as_number;
 use crate::{
     ImportId, Locality, Office, PersonData, PersonId, PersonName, PersonVersion, Pin, Relation,
-    RelationshipRole, SourceDocument, fold,
+    RelationshipRole, SourceDocument,
 };
 
 /// A key of the append-only term index.
@@ -99,12 +100,12 @@ impl Term {
             .household
             .as_ref()
             .and_then(|household| match household.head() {
-                None => Self::of_heads(data),
+                None => Self::of_heads(data, Numbers::Folded),
                 Some(_) if version.residence.is_some() => None,
                 Some(head) => head
                     .pin
                     .map(Self::of_named)
-                    .or_else(|| Self::of_members(data, &head.name)),
+                    .or_else(|| Self::of_members(data, &head.name, Numbers::Folded)),
             });
         let import = ImportId::of(&version.provenance).filter(|_| version.version.get() == 1);
         let listed = version.listed().iter().map(|it| it.head);
@@ -123,13 +124,10 @@ impl Term {
 
     /// The terms under which later forms may look for the record that this form makes.
     pub fn of_form(data: &PersonData) -> impl Iterator<Item = Self> {
-        let household = match data.household.as_ref().and_then(|it| it.head()) {
-            None => Self::of_heads(data),
-            Some(head) => head
-                .pin
-                .map(Self::of_named)
-                .or_else(|| Self::of_members(data, &head.name)),
-        };
+        let head = data.household.as_ref().and_then(|it| it.head()?.pin);
+        let household = head
+            .map(Self::of_named)
+            .or_else(|| Self::of_number(data, Numbers::ByMeaning));
         let relatives = [&data.father, &data.mother, &data.spouse];
         let pins = relatives.into_iter().filter_map(|it| it.as_ref()?.pin);
         let stated = data.household.as_ref();
@@ -154,18 +152,37 @@ impl Term {
     }
 
     /// The heads with the ward and household number of `data`.
-    pub(crate) fn of_heads(data: &PersonData) -> Option<Self> {
-        Self::of_household(data, Relation::Head.label())
+    pub(crate) fn of_heads(data: &PersonData, numbers: Numbers) -> Option<Self> {
+        Self::of_household(data, Relation::Head.label(), numbers)
     }
 
     /// The members with the ward and household number of `data` who name their head without a PIN.
-    pub(crate) fn of_members(data: &PersonData, head: &PersonName) -> Option<Self> {
-        Self::of_household(data, &head.folded())
+    pub(crate) fn of_members(
+        data: &PersonData,
+        head: &PersonName,
+        numbers: Numbers,
+    ) -> Option<Self> {
+        Self::of_household(data, &head.folded(), numbers)
     }
 
-    fn of_household(data: &PersonData, role: &str) -> Option<Self> {
+    /// The term under which a form is found by its household number, unless it gives its head's PIN.
+    pub(super) fn of_number(data: &PersonData, numbers: Numbers) -> Option<Self> {
+        match data.household.as_ref()?.head() {
+            None => Self::of_heads(data, numbers),
+            Some(head) if head.pin.is_none() => Self::of_members(data, &head.name, numbers),
+            Some(_) => None,
+        }
+    }
+
+    /// The members in the ward of `data` who have waited for this head under any generated number.
+    pub(crate) fn of_unnumbered(data: &PersonData, head: &PersonName) -> Option<Self> {
+        let (ward, head) = (data.permanent_residence.ward?, head.folded());
+        Some(Self(hash(&[GENERATED_HOUSEHOLD, ward.as_str(), &head])))
+    }
+
+    fn of_household(data: &PersonData, role: &str, numbers: Numbers) -> Option<Self> {
         let ward = data.permanent_residence.ward?;
-        let number = fold(data.household.as_ref()?.number()?.as_str());
+        let number = numbers.key(data.household.as_ref()?.number()?.as_str());
         Some(Self(hash(&["household", ward.as_str(), &number, role])))
     }
 }

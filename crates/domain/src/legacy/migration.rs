@@ -21,8 +21,8 @@ use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::Reads;
 use crate::engine::rules::work::Work;
 use crate::engine::rules::{ApplyContext, audit, outcome};
-use crate::indexes::Term;
 use crate::indexes::rules::Indexer;
+use crate::indexes::{Term, number_terms};
 use crate::legacy::level_3;
 use crate::mistakes::parted::completion_reason;
 use crate::mistakes::rules::merged_fields;
@@ -76,13 +76,14 @@ pub fn migrate_to(
             repair_families(view, position, persons, recounted, repair)
         }
         FeatureLevel::RELEASE_0_5 => {
-            let mut indexed = indexes::add_streets(view, persons.clone())?;
+            let mut indexed = indexes::add_numbers(view, persons.clone())?;
             indexed.extend(merges::recount(view, persons.clone())?);
             let repairs = [
                 Repair::NationalityRestored,
                 Repair::HouseholdNumberRestored,
                 Repair::LimitLifted,
                 Repair::FamilyRechecked,
+                Repair::WaitingMemberSettled,
             ];
             repairs.into_iter().try_fold(indexed, |earlier, repair| {
                 repair_families(view, position, persons.clone(), earlier, repair)
@@ -225,6 +226,7 @@ fn repair_families(
         Repair::HouseholdNumberRestored => families::lacks_number,
         Repair::LimitLifted => families::may_have_met_limit,
         Repair::FamilyRechecked => families::may_rest_on_assumption,
+        Repair::WaitingMemberSettled => families::waiting::may_end_wait,
         _ => has_family,
     };
     let features = migrated(view, repair.level(), &persons)?;
@@ -283,7 +285,7 @@ pub fn has_drifted(view: &dyn View, record: &PersonVersion) -> Result<bool, View
         return Ok(false);
     }
     // One command reaches only so many of the records that wait for the same person.
-    for term in Term::of_family(record) {
+    for term in [Term::of_family(record), number_terms(record)].concat() {
         let is_import = ImportId::of(&record.provenance).map(Term::of_import) == Some(term);
         let reached = Vec::from_iter(work.candidates(&term, Search::Supplementary)?);
         if !is_import && reached.len() == TERM_RECORDS_MAX && !reached.contains(&record.person) {

@@ -14,8 +14,8 @@ pub(crate) mod valid_time;
 pub(crate) mod version;
 
 pub use readers::lists::{
-    Classifier, Description, GENERATED_HOUSEHOLD, Namesakes, PossibleMatch, RIVALS_MAX, RowClass,
-    RowContext, RowDoubt, RowKey, RowTerms, RowVerdict, correction_key,
+    Classifier, Description, Namesakes, PossibleMatch, RIVALS_MAX, RowClass, RowContext, RowDoubt,
+    RowKey, RowTerms, RowVerdict, correction_key,
 };
 pub use state::past::Past;
 pub use state::reading::certainty::{Certainty, Inference, inferred};
@@ -26,3 +26,6 @@ pub use state::reading::{
     Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
 };
 pub use timeline::all_data;
+
+/// Starts the number that the reader of a list gives to a household which has none.
+pub const GENERATED_HOUSEHOLD: &str = "L-";

@@ -271,6 +271,8 @@ impl PersonVersion {
             self.possible_duplicate().map(|_| TaskKind::MayBeDuplicate),
             unreviewed.then_some(TaskKind::DeathRecordedElsewhere),
             disagrees.then_some(TaskKind::FormsDisagree),
+            self.has_finding(FindingCode::HeadNotFound)
+                .then_some(TaskKind::HeadNotFound),
             self.has_finding(FindingCode::VoidRequested)
                 .then_some(TaskKind::VoidRequested),
             self.has_finding(FindingCode::CardStaysRevoked)

@@ -389,6 +389,8 @@ coded! {
         FingerprintDuplicate = 10 "FINGERPRINT_DUPLICATE",
         /// The old ward has not answered a move request in time: its province is to answer.
         MoveUnanswered = 11 "MOVE_UNANSWERED",
+        /// A member's head is not found: the home office is to enter the head or correct the form.
+        HeadNotFound = 12 "HEAD_NOT_FOUND",
         /// Two records were parted: the home office is to check whose the later entries are.
         EventsToAssign = 20 "EVENTS_TO_ASSIGN",
         /// An officer asks to take back an event or correct its date: another one is to decide.

@@ -217,6 +217,8 @@ coded! {
         TooManyCandidates = 39 "TOO_MANY_CANDIDATES",
         /// A member of the household who was probably the person's spouse has died.
         SpouseMayBeDead = 40 "SPOUSE_MAY_BE_DEAD",
+        /// The head or the household that a living member's form names is not found.
+        HeadNotFound = 41 "HEAD_NOT_FOUND",
         /// Entries that were made while two records were merged may belong to the other person.
         EventsToAssign = 50 "EVENTS_TO_ASSIGN",
         /// An event was taken back, and the record may differ from a history without it.

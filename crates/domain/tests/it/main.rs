@@ -52,6 +52,7 @@ mod truth;
 mod unlinked;
 mod updates;
 mod upgrade_law;
+mod waiting;
 mod wards;
 mod watched;
 mod words;

@@ -87,6 +87,7 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
             Repair::FamilyLinked
             | Repair::FamilyDerived
             | Repair::LimitLifted
+            | Repair::WaitingMemberSettled
             | Repair::FamilyRechecked => is_family,
             Repair::VoidRequested | Repair::HouseholdNumberRestored => false,
             Repair::NationalityRestored => match (old, new) {

@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 use std::io;
 
+use banyan_domain::Pin;
 use banyan_domain::person::GENERATED_HOUSEHOLD;
+use banyan_domain::residence::number::canonical;
 use banyan_domain::values::{FaultReason, addresses_agree};
 use banyan_wire::v1::Relation;
 
@@ -11,7 +13,7 @@ use super::layout::Layout;
 use super::tally::Tally;
 use super::{Column, Form, RowFault, places, repair};
 use crate::reasons;
-use crate::values::{self, RELATIONS, same_words, units_of};
+use crate::values::{self, RELATIONS, SEXES, same_words, units_of};
 
 /// Bounds the memory for a long file.
 const HEADS_MAX: usize = 100_000;
@@ -90,6 +92,26 @@ pub(super) fn is_head(relation: &str) -> Option<bool> {
     Some(values::word(relation, &RELATIONS).ok()? == Relation::Head as i32)
 }
 
+/// Whether a row's PIN encodes another year or sex than its cells, so that it may yet be mended.
+fn has_doubtful_pin(form: &Form) -> bool {
+    let Ok(pin) = Pin::parse(&values::compact(form.get(Column::Pin))) else {
+        return false;
+    };
+    let (issued, sex) = (pin.bucket(), form.get(Column::Sex).trim());
+    let born = values::date(form.get(Column::BirthDate));
+    born.is_ok_and(|date| date.year != u32::from(issued.birth_year()))
+        || !sex.is_empty() && values::word(sex, &SEXES).is_ok_and(|it| it != issued.sex().code())
+}
+
+/// Reads `101.0`, which is how a spreadsheet may write a number, as `101`.
+fn drop_decimal(form: &mut Form) {
+    let whole = form.get(Column::HouseholdNumber).trim().strip_suffix(".0");
+    let whole = whole.filter(|it| !it.is_empty() && values::is_digits(it));
+    if let Some(number) = whole.map(str::to_owned) {
+        form.set(Column::HouseholdNumber, number);
+    }
+}
+
 /// Clears the household of a member who names no head, and returns whether the form was one.
 pub(super) fn drop_headless(form: &mut Form, tally: &mut Tally) -> bool {
     let is_headless = is_head(form.get(Column::HouseholdRelation)) == Some(false)
@@ -115,7 +137,7 @@ pub(super) struct Households {
     is_by_position: bool,
     /// The head of the rows directly above.
     current: Option<Head>,
-    /// By household number; `None` if several heads have it, or the head's row has a fault.
+    /// By canonical number; `None` if several heads have it, or the head's row has a fault.
     known: HashMap<String, Option<Head>>,
 }
 
@@ -144,6 +166,7 @@ impl Households {
         below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
         tally: &mut Tally,
     ) -> io::Result<Option<RowFault>> {
+        drop_decimal(form);
         match is_head(form.get(Column::HouseholdRelation)) {
             None => self.interrupt(),
             Some(true) => self.add_head(form, faults, tally),
@@ -162,8 +185,9 @@ impl Households {
     }
 
     fn add_head(&mut self, form: &mut Form, faults: &[RowFault], tally: &mut Tally) {
+        let withholds_pin = self.is_by_position && has_doubtful_pin(form);
         if self.is_by_position
-            && is_blank(form, Column::Pin, 1)
+            && (withholds_pin || is_blank(form, Column::Pin, 1))
             && is_blank(form, Column::HouseholdNumber, 1)
         {
             // Nothing else would lead the members to their head.
@@ -182,15 +206,18 @@ impl Households {
             tally.count(reasons::COUNT_NUMBERED);
         }
         self.current = Head::of(form, faults);
+        if let Some(head) = self.current.as_mut().filter(|_| withholds_pin) {
+            head.pin.clear();
+        }
         // Lists repeat the head's name on every row, but a head's own form names none.
         if self.current.as_ref().is_some_and(|head| head.fits(form)) {
             (0..6).for_each(|part| form.set(Column::HeadFamilyName.offset(part), ""));
         }
-        let number = form.get(Column::HouseholdNumber).trim();
-        if let Some(known) = self.known.get_mut(number) {
+        let number = canonical(form.get(Column::HouseholdNumber));
+        if let Some(known) = self.known.get_mut(&number) {
             *known = None;
         } else if !number.is_empty() && self.known.len() < HEADS_MAX {
-            self.known.insert(number.to_owned(), self.current.clone());
+            self.known.insert(number, self.current.clone());
         }
     }
 
@@ -201,8 +228,9 @@ impl Households {
         tally: &mut Tally,
     ) -> io::Result<Option<RowFault>> {
         let number = form.get(Column::HouseholdNumber).trim().to_owned();
+        let meaning = canonical(&number);
         self.current
-            .take_if(|head| !number.is_empty() && head.number != number);
+            .take_if(|head| !number.is_empty() && canonical(&head.number) != meaning);
         let lacks_head = is_blank(form, Column::HeadFamilyName, 3);
         // Only its position ties this row to the head, and its address says otherwise. The list
         // may be sorted, so the rows below cannot be assigned by position either.
@@ -233,7 +261,7 @@ impl Households {
             return Ok(None);
         }
         if self.current.is_none() && !number.is_empty() {
-            let above = self.known.get(&number);
+            let above = self.known.get(&meaning);
             self.current = below(&number, above.is_some())?.or_else(|| above.cloned().flatten());
         }
         let Some(head) = self.current.as_ref().filter(|head| head.fits(form)) else {

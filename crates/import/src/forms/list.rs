@@ -6,6 +6,7 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::io::{self, BufRead};
 
 use banyan_domain::person::GENERATED_HOUSEHOLD;
+use banyan_domain::residence::number::canonical;
 use banyan_domain::{PersonName, Pin, fold};
 use banyan_wire::field_names;
 use banyan_wire::json::full_name;
@@ -274,6 +275,6 @@ fn content(data: &v1::PersonData, head_birth_date: Option<v1::Date>) -> u64 {
     hash((
         (name, dates, data.sex, &data.cmnd),
         home.map(|it| (&it.ward, fold(&it.detail))),
-        (number.map(|it| fold(&it.number)), relatives),
+        (number.map(|it| canonical(&it.number)), relatives),
     ))
 }

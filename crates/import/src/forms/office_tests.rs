@@ -636,6 +636,17 @@ fn a_list_without_numbers_or_pins_still_makes_households() {
 }
 
 #[test]
+fn a_member_finds_the_head_however_the_number_is_written() {
+    let rows = [
+        "Lò A;101.0;CH",
+        "Lò B;101;Con",
+        "Lò C;h06;Con",
+        "Lò D;H6;CH",
+    ];
+    list("Số hộ;Quan hệ", &rows, &[]).has(head, &["101", "101 A", "h06 D", "H6"]);
+}
+
+#[test]
 fn swapped_dates_put_other_columns_and_sheets_in_doubt() {
     let (mut book, style) = (Workbook::new(), Style::new().set_num_format("m/d/yyyy"));
     let mut mixed = vec![(2, "1985-09-03"); 9];

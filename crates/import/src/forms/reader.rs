@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
 
+use banyan_domain::residence::number::canonical;
 use banyan_domain::values::FaultReason;
 use banyan_wire::v1;
 
@@ -659,10 +660,10 @@ fn head_below<R: BufRead>(
         return Ok(None);
     };
     let (mut ahead, mut tally) = (table.peek()?.0, Tally::default());
-    let mut heading = heading.map(str::to_owned);
+    let (mut heading, meaning) = (heading.map(str::to_owned), canonical(number));
     while ahead.advance()? {
         let cell = |index| ahead.loose_cells().nth(index).unwrap_or_default().trim();
-        if cell(number_at) != number {
+        if canonical(cell(number_at)) != meaning {
             match sections::divider(&ahead, layout) {
                 Some(Divider::Header) => continue,
                 Some(Divider::OtherHeader) => break,

@@ -111,7 +111,7 @@ pub struct Task {
     /// `stay_ends`, `absence_ends`, `head_missing`, `may_be_duplicate`, `death_recorded_elsewhere`,
     /// `forms_disagree`, `void_requested`, `card_stays_revoked`, `pin_replaced`,
     /// `fingerprint_duplicate`, `move_unanswered`, `events_to_assign`, `revert_requested`,
-    /// `too_many_candidates` or `reversal_to_check`.
+    /// `head_not_found`, `too_many_candidates` or `reversal_to_check`.
     kind: String,
     /// Absent if the task is due now.
     #[serde(skip_serializing_if = "Option::is_none")]

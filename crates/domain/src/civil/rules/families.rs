@@ -19,6 +19,7 @@ mod neighbours;
 mod origin;
 mod parents;
 mod relations;
+pub(crate) mod waiting;
 
 pub(crate) use assumed::may_rest_on_assumption;
 pub(crate) use lifted::may_have_met_limit;
@@ -101,6 +102,7 @@ pub(crate) fn restore(
     match repair {
         Repair::LimitLifted => family.follow_lifted_limits(person)?,
         Repair::FamilyRechecked => family.follow_assumptions(person)?,
+        Repair::WaitingMemberSettled => family.follow_waiting(person)?,
         _ => family.follow_repair(person, repair)?,
     }
     Ok(change)
@@ -187,9 +189,7 @@ impl<'a> Family<'a> {
         let Staged { before, after, .. } = &self.change.records[at];
         let named = |pin| (Term::of_named(pin), Search::Relatives);
         let members = |home: &PersonVersion, head: &PersonVersion| {
-            let recoded = self.under_other_wards(&home.data);
-            let forms = recoded.iter().chain([&*home.data]);
-            let terms = forms.filter_map(|it| Term::of_members(it, &head.data.name));
+            let terms = self.members_terms(&home.data, &head.data.name).into_iter();
             Vec::from_iter(terms.map(|it| (it, Search::Household)))
         };
         let merged = after.closed_records().filter_map(|link| link.pin);

@@ -9,7 +9,7 @@ use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::provenance::{FormKey, Principal};
 use crate::engine::command::{Command, Envelope, Numbering};
 use crate::indexes::book::{book_year, in_book};
-use crate::indexes::{Term, streets};
+use crate::indexes::{Numbers, Term, streets};
 use crate::person::person_ref::PersonRef;
 use crate::person::pin::{Cmnd, Pin, PinBucket};
 use crate::person::pin_page::PinPage;
@@ -153,9 +153,11 @@ fn family(data: &PersonData, each: &mut impl FnMut(LookUp)) {
         each(LookUp::Pin(pin));
         each(LookUp::Term(Term::of_named(pin)));
     }
-    let members = Term::of_members(data, head.map_or(&data.name, |head| &head.name));
+    let name = head.map_or(&data.name, |head| &head.name);
+    let members = Term::of_members(data, name, Numbers::ByMeaning);
+    let heads = Term::of_heads(data, Numbers::ByMeaning);
     let at_street = streets::searched(data).into_iter().flatten();
-    for term in at_street.chain(Term::of_heads(data)).chain(members) {
+    for term in at_street.chain(heads).chain(members) {
         each(LookUp::Term(term));
     }
 }

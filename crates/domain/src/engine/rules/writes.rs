@@ -226,7 +226,7 @@ impl Writes {
                 indexer.add_family(before, after)?;
             }
             if Feature::StreetTerms.indexes(work.features, after.person) {
-                indexer.add_street(before, after)?;
+                indexer.add_number(before, after)?;
             }
             indexer.add_update(after)?;
         }

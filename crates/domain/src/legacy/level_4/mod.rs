@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::civil::rules::families::{At, Family};
 use crate::engine::gates::Feature;
-use crate::indexes::Term;
+use crate::indexes::{Numbers, Term};
 use crate::mistakes::revision::Standing;
 use crate::mistakes::rules::reversal::Amends;
 use crate::values::address::streets_agree;
@@ -31,7 +31,10 @@ impl Family<'_> {
             return Ok(None);
         };
         let data = Arc::clone(&self.after(at).data);
-        let (term, place) = (Term::of_heads(&data), &data.permanent_residence);
+        let (term, place) = (
+            Term::of_heads(&data, Numbers::Folded),
+            &data.permanent_residence,
+        );
         let heads = match named.pin {
             Some(pin) => Vec::from_iter(self.holder(pin)?),
             None => self.stored_heads(&data)?,
@@ -42,7 +45,7 @@ impl Family<'_> {
                 it[0].provenance.position.index > since
                     && it[0].official_residence().is_some()
                     && it[1].has_residence_from_form()
-                    && Term::of_heads(&it[1].data) == term
+                    && Term::of_heads(&it[1].data, Numbers::Folded) == term
             });
             let Some(id) = left.and_then(|it| it[1].household()) else {
                 continue;

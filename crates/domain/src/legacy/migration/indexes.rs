@@ -42,7 +42,7 @@ pub(super) fn migrate(view: &dyn View, persons: Range<u64>) -> Result<Vec<Mutati
 }
 
 /// Adds the terms of feature level 5. The result must be applied before any new version.
-pub(super) fn add_streets(
+pub(super) fn add_numbers(
     view: &dyn View,
     persons: Range<u64>,
 ) -> Result<Vec<Mutation>, ViewFault> {
@@ -50,7 +50,7 @@ pub(super) fn add_streets(
     for person in persons.map(PersonId) {
         let versions = history(view, person)?;
         for (at, version) in versions.iter().enumerate() {
-            indexer.add_street(versions.get(at + 1), version)?;
+            indexer.add_number(versions.get(at + 1), version)?;
         }
     }
     Ok(indexer.finish().collect())

@@ -32,6 +32,8 @@ coded! {
         LimitLifted = 9 "limit_lifted",
         /// A relation to the head, a marital status or a link follows what the records rule out.
         FamilyRechecked = 10 "family_rechecked",
+        /// A member who waits for a head joins the household, or gets a task.
+        WaitingMemberSettled = 12 "waiting_member_settled",
     }
 }
 
@@ -52,6 +54,7 @@ impl Repair {
             Self::NationalityRestored => Feature::RelativeNationality,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
             Self::LimitLifted => Feature::CandidateLimits,
+            Self::WaitingMemberSettled => Feature::WaitingMembers,
             Self::FamilyRechecked => Feature::CheckedRelations,
         };
         feature.level()
@@ -69,6 +72,7 @@ impl Repair {
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
             Self::LimitLifted => "derived the family again after a limit was lifted",
+            Self::WaitingMemberSettled => "looked again for the head whom a form names",
             Self::FamilyRechecked => "checked the family against the records of its members",
         }
     }

@@ -3,15 +3,16 @@
 //! A dry run, an import and an update all use [`Classifier::classify`]. It only reads: its caller
 //! submits the registration or correction that follows from the verdict.
 //!
-//! Three laws hold. A row that describes a registered person never registers another one. A row
+//! Four laws hold. A row that describes a registered person never registers another one. A row
 //! never overwrites a value that was entered after the row was written. A row that knows less than
-//! the record changes nothing. Rows of one run do not affect each other's verdicts, so a dry run
-//! finds what the run finds.
+//! the record changes nothing. Mending a refused row never changes its household. Rows of one run
+//! do not affect each other's verdicts, so a dry run finds what the run finds.
 
 mod age;
 mod changes;
 mod content;
 pub(crate) mod likeness;
+mod mended;
 mod namesakes;
 mod nation;
 mod overlay;
@@ -35,9 +36,6 @@ use namesakes::Bearers;
 pub use namesakes::Namesakes;
 pub use nation::{Description, PossibleMatch};
 use overlay::Overlay;
-
-/// Starts the number that the reader gives to a household which has none.
-pub const GENERATED_HOUSEHOLD: &str = "L-";
 
 /// The rivals of one row that are compared. A row with so many may have more.
 pub const RIVALS_MAX: usize = 32;

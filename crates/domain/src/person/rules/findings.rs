@@ -3,6 +3,7 @@
 
 use super::{allotment, plausibility};
 use crate::civil::link::{Link, RelationshipRole};
+use crate::civil::rules::families::waiting;
 use crate::engine::command::Command;
 use crate::engine::command::metadata::CommandName;
 use crate::engine::command::rejection::PlaceProblem;
@@ -41,6 +42,11 @@ pub(crate) fn of(
     }
     let units = work.units;
     let mut findings = version.findings.clone();
+    if work.has(Feature::WaitingMembers) {
+        // A reversal may have brought an earlier one back.
+        findings.retain(|finding| finding.code != FindingCode::HeadNotFound);
+        findings.extend(waiting::finding(version));
+    }
     if work.has(Feature::Plausibility) {
         findings.extend(plausibility::of(before, version));
     }

@@ -1,6 +1,7 @@
 //! The laws of families and households that hold at every moment.
 
 use banyan_domain::RelationshipRole::{AdoptiveParent, Guardian, Parent, Spouse};
+use banyan_domain::civil::as_entered;
 use banyan_domain::{
     FindingCode, HouseholdVersion, Link, LinkEnding, MaritalStatus, Member, PersonVersion,
     RelatedPerson, Relation, Sex, TaskKind,
@@ -225,6 +226,21 @@ fn check_seat(town: &Town, person: &PersonVersion, verdict: &mut Verdict) {
         head.is_none_or(|it| it.residence.is_none())
             || person.residence.is_some()
             || town.is_queried(person.person),
+    );
+    let stated = &as_entered(person).household;
+    let waits = person.residence.is_none() && stated.iter().any(|it| it.head().is_some());
+    let mut tasks = town
+        .tasks
+        .iter()
+        .filter(|(_, whose)| *whose == person.person);
+    let is_told = tasks.any(|(task, _)| task.kind == TaskKind::HeadNotFound);
+    verdict.law(
+        "a living member without a household has a task",
+        !waits || is_told || town.is_queried(person.person),
+    );
+    verdict.law(
+        "only a member who waits is told to find the head",
+        waits || !is_told,
     );
 }
 

@@ -55,6 +55,7 @@ pub(super) fn withhold_findings(
                 is_readable
             }
             _ if finding.code.is_of_family()
+                || finding.code == FindingCode::HeadNotFound
                 || is_new && finding.code == FindingCode::BirthsTooClose =>
             {
                 reads(relative.and_then(|it| it.pin))?

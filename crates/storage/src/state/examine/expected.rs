@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::engine::Feature;
-use banyan_domain::indexes::{Term, document_key, row_terms, search_entries, street_term};
+use banyan_domain::indexes::{Term, document_key, number_terms, row_terms, search_entries};
 use banyan_domain::person::all_data;
 use banyan_domain::statistics::Census;
 use banyan_domain::{
@@ -108,7 +108,7 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
         terms.extend(&whole.family);
     }
     if level >= Feature::StreetTerms.level() {
-        terms.extend(whole.earlier.iter().chain([newest]).filter_map(street_term));
+        terms.extend(whole.earlier.iter().chain([newest]).flat_map(number_terms));
     }
     let versions = whole.earlier.iter().chain([newest]);
     terms.extend(versions.filter_map(|it| Some(Term::of_import(it.entering_update()?.id))));

@@ -6,14 +6,14 @@ use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
-use crate::indexes::{Term, streets};
+use crate::indexes::{Numbers, Term, streets};
 use crate::person::rules::earlier_record::other_ward_codes;
 use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     AreaCode, CalendarDate, Command, CommandName, EventKind, FindingCode, Household, HouseholdId,
-    Locality, PersonData, PersonField, PersonId, PersonVersion, Place, RelatedPerson, Relation,
-    RelationToHead, Residence, ResidenceEnding, ViewFault, fold,
+    Locality, PersonData, PersonField, PersonId, PersonName, PersonVersion, Place, RelatedPerson,
+    Relation, RelationToHead, Residence, ResidenceEnding, ViewFault,
 };
 
 pub(crate) const HEAD: &str = "household.head";
@@ -109,13 +109,36 @@ impl Family<'_> {
         Ok(is_head.then_some(id))
     }
 
+    fn numbers(&self) -> Numbers {
+        Numbers::of(self.work.features)
+    }
+
+    /// What the heads with a form's ward and household number have in common.
+    fn heads_term(&self, data: &PersonData) -> Option<Term> {
+        Term::of_heads(data, self.numbers())
+    }
+
+    /// The terms of the members who name a head without a PIN, under any code of a form's ward.
+    pub(super) fn members_terms(&self, data: &PersonData, head: &PersonName) -> Vec<Term> {
+        let (recoded, mut terms) = (self.under_other_wards(data), Vec::new());
+        for form in recoded.iter().chain([data]) {
+            let ways = Numbers::indexed(self.work.features).iter();
+            terms.extend(ways.filter_map(|numbers| Term::of_members(form, head, *numbers)));
+        }
+        terms.dedup();
+        terms
+    }
+
     /// The searches for the heads with a form's ward and household number.
     pub(super) fn searches_for_heads(
         &self,
         data: &PersonData,
         scope: Streets,
     ) -> Vec<(Term, Search)> {
-        let in_ward = Term::of_heads(data);
+        let ways = Numbers::indexed(self.work.features).iter();
+        let mut in_ward = Vec::from_iter(ways.filter_map(|it| Term::of_heads(data, *it)));
+        in_ward.dedup();
+        let in_ward = in_ward.into_iter();
         let by_street = self.work.has(Feature::StreetTerms);
         let Some(at_street) = by_street.then(|| streets::searched(data)).flatten() else {
             return Vec::from_iter(in_ward.map(|it| (it, Search::Household)));
@@ -137,7 +160,7 @@ impl Family<'_> {
     /// The caller reports a partial search that has not found what it needs.
     fn heads_by_number(&mut self, at: At, data: &PersonData) -> Result<Heads<At>, ViewFault> {
         let searches = self.searches_for_heads(data, Streets::Own);
-        if let Some(term) = Term::of_heads(data)
+        if let Some(term) = self.heads_term(data)
             && !self.heads.contains_key(&searches)
         {
             let (mut stored, mut is_partial) = (Vec::new(), false);
@@ -146,7 +169,7 @@ impl Family<'_> {
                 is_partial |= candidates.is_partial() && self.work.has(Feature::CandidateLimits);
                 stored.extend(candidates.unreported());
             }
-            let found = self.read_heads(term, stored)?;
+            let found = self.read_heads(term, self.numbers(), stored)?;
             self.heads
                 .insert(searches.clone(), Heads { found, is_partial });
         }
@@ -169,25 +192,33 @@ impl Family<'_> {
         Feature::CandidateLimits.indexes(self.work.features, member.person)
             && streets::searched(&member.data).is_none()
             && claims_headship(head)
-            && Term::of_heads(&member.data).is_some_and(|it| Term::of_heads(&head.data) == Some(it))
+            && self
+                .heads_term(&member.data)
+                .is_some_and(|it| self.heads_term(&head.data) == Some(it))
     }
 
     /// Those of the `stored` and the staged records that are heads under `term` now.
-    fn read_heads(&mut self, term: Term, stored: Vec<PersonId>) -> Result<Vec<Head>, ViewFault> {
+    fn read_heads(
+        &mut self,
+        term: Term,
+        numbers: Numbers,
+        stored: Vec<PersonId>,
+    ) -> Result<Vec<Head>, ViewFault> {
         // The index does not have this command's records yet.
         let mut heads = Vec::from_iter(0..self.given.max(self.open.len()));
         for person in stored {
             heads.push(self.stage(person)?);
         }
         heads.retain(|at| {
-            claims_headship(self.after(*at)) && Term::of_heads(&self.after(*at).data) == Some(term)
+            claims_headship(self.after(*at))
+                && Term::of_heads(&self.after(*at).data, numbers) == Some(term)
         });
         let head = |at| {
             let data = &self.after(at).data;
             let only_at = data
                 .household
                 .as_ref()
-                .and_then(|it| streets::only_at(it, &data.permanent_residence));
+                .and_then(|it| streets::only_at(it, &data.permanent_residence, numbers));
             Head { at, only_at }
         };
         Ok(heads.into_iter().map(head).collect())
@@ -237,7 +268,7 @@ impl Family<'_> {
 
     /// A form with a household number, as it would read under each other code of its ward.
     pub(super) fn under_other_wards(&self, data: &PersonData) -> Vec<PersonData> {
-        if !self.work.has(Feature::HouseholdsAcrossReforms) || Term::of_heads(data).is_none() {
+        if !self.work.has(Feature::HouseholdsAcrossReforms) || self.heads_term(data).is_none() {
             return Vec::new();
         }
         let recoded = |ward| {
@@ -367,8 +398,12 @@ impl Family<'_> {
             }
             return Ok(());
         }
-        let numbers =
-            [&ours, &theirs].map(|it| it.household.as_ref()?.number().map(|it| fold(it.as_str())));
+        let numbers = [&ours, &theirs].map(|it| {
+            Some(
+                self.numbers()
+                    .key(it.household.as_ref()?.number()?.as_str()),
+            )
+        });
         let is_other_number = matches!(numbers, [Some(one), Some(other)] if one != other);
         let household = self.headed_by(head)?.filter(|_| !is_other_number);
         if household.is_some()
@@ -395,7 +430,14 @@ impl Family<'_> {
     /// Of several heads with one name and number, puts the one first whom the form has matched
     /// before, even if that one's address has been corrected since.
     fn prefer_known_head(&mut self, at: At, heads: &mut Vec<At>) -> Result<(), ViewFault> {
-        let number = |it: &PersonVersion| it.data.household.as_ref()?.number().cloned();
+        let numbers = self.numbers();
+        let number = |it: &PersonVersion| {
+            let written = it.data.household.as_ref()?.number()?.as_str();
+            Some(match numbers {
+                Numbers::Folded => written.to_owned(),
+                Numbers::ByMeaning => numbers.key(written),
+            })
+        };
         let mut known = Vec::new();
         for listed in self.after(at).listed().to_vec() {
             let head = self.stage(listed.head)?;
@@ -429,21 +471,21 @@ impl Family<'_> {
     fn names_former_head(&mut self, at: At, named: &RelatedPerson) -> Result<bool, ViewFault> {
         if self.work.has(Feature::DerivedFamily)
             && named.pin.is_none()
-            && let Some(term) = Term::of_heads(&self.after(at).data)
+            && let Some(term) = self.heads_term(&self.after(at).data)
         {
             let stated = self.after(at).data.household.as_ref();
-            let is_short = stated.is_some_and(streets::has_short_number);
+            let is_short = stated.is_some_and(|it| streets::has_short_number(it, self.numbers()));
             for person in self.stored_heads(&self.after(at).data)? {
                 let head = self.resolve(person)?;
                 let stays = !self.after(head).is_closed()
                     && claims_headship(self.after(head))
-                    && Term::of_heads(&self.after(head).data) == Some(term);
+                    && self.heads_term(&self.after(head).data) == Some(term);
                 // A wrong correction may have put the head there for a moment.
                 let was_there = |it: &PersonVersion| {
                     !matches!(
                         it.provenance.command,
                         CommandName::CorrectPerson | CommandName::RequestRevert
-                    ) && Term::of_heads(&it.data) == Some(term)
+                    ) && self.heads_term(&it.data) == Some(term)
                 };
                 if !stays
                     && self.work.history(person)?.iter().any(was_there)
@@ -463,11 +505,22 @@ impl Family<'_> {
         named: &RelatedPerson,
     ) -> Result<bool, ViewFault> {
         let mut heads = Vec::from_iter(self.named(named)?);
+        // The answer decides what a record shows, so it changes only when the migration gets there.
+        let numbers = if Feature::WaitingMembers.indexes(self.work.features, self.after(at).person)
+        {
+            Numbers::ByMeaning
+        } else {
+            Numbers::Folded
+        };
         if named.pin.is_none()
-            && let Some(term) = Term::of_heads(&self.after(at).data)
+            && let Some(term) = Term::of_heads(&self.after(at).data, numbers)
         {
             let stored = self.stored_heads(&self.after(at).data)?;
-            heads.extend(self.read_heads(term, stored)?.iter().map(|it| it.at));
+            heads.extend(
+                self.read_heads(term, numbers, stored)?
+                    .iter()
+                    .map(|it| it.at),
+            );
         }
         let mut is_lost = false;
         for head in heads {

@@ -2,7 +2,7 @@
 
 use super::{At, Family, household};
 use crate::engine::rules::candidates::Search;
-use crate::indexes::Term;
+use crate::indexes::{Numbers, Term};
 use crate::values::limits::{LINKS_MAX, TERM_RECORDS_MAX};
 use crate::{PersonField, PersonId, PersonVersion, ViewFault};
 
@@ -31,7 +31,8 @@ impl Family<'_> {
             if household::claims_headship(self.after(at)) {
                 let mut searches = self.searches_for_waiting(at)?;
                 // The migration comes to each of the other heads in turn.
-                searches.retain(|(other, _)| *other != term);
+                let by_meaning = Term::of_heads(&self.after(at).data, Numbers::ByMeaning);
+                searches.retain(|(other, _)| *other != term && Some(*other) != by_meaning);
                 self.queue_waiting(&searches)?;
             }
         }
@@ -51,7 +52,8 @@ impl Family<'_> {
     /// The term of a record's ward and household number, if a search cannot read all its heads.
     fn crowded_term(&self, at: At) -> Result<Option<Term>, ViewFault> {
         let person = self.after(at);
-        let Some(term) = Term::of_heads(&person.data).filter(|_| searches_by_number(person)) else {
+        let term = Term::of_heads(&person.data, Numbers::Folded);
+        let Some(term) = term.filter(|_| searches_by_number(person)) else {
             return Ok(None);
         };
         let heads = self.work.candidates(&term, Search::Supplementary)?;

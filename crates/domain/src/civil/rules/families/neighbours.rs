@@ -39,7 +39,9 @@ pub(crate) fn neighbours(
         let recoded = family.under_other_wards(&data);
         for form in recoded.iter().chain([&*data]) {
             searches.extend(family.searches_for_heads(form, Streets::Own));
-            terms.extend(Term::of_members(form, &data.name).filter(|_| claims_headship(version)));
+        }
+        if claims_headship(version) {
+            terms.extend(family.members_terms(&data, &data.name));
         }
         searches.extend(terms.into_iter().map(|term| (term, Search::Relatives)));
     }

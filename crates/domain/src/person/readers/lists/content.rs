@@ -547,7 +547,11 @@ impl<C: RowContext> Classifier<'_, C> {
         let sent = row.sent.command.registration().unwrap_or(row.form);
         let mut form = RegisterPerson::clone(sent);
         match self.registered_household(row)? {
-            Ok(None) => {}
+            Ok(None) => {
+                if let Some(household) = self.waiting_household(row)? {
+                    Arc::make_mut(&mut form.data).household = Some(household);
+                }
+            }
             Ok(household) => Arc::make_mut(&mut form.data).household = household,
             Err(doubt) => {
                 return Ok(RowVerdict::of(

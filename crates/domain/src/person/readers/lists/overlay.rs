@@ -1,13 +1,14 @@
 //! Lays a row's values over stored ones. A value that is empty, or that the stored one implies in
 //! any spelling, changes nothing.
 
-use super::GENERATED_HOUSEHOLD;
 use super::likeness::{is_same_name, is_same_text};
+use crate::person::GENERATED_HOUSEHOLD;
 use crate::person::timeline::Item;
+use crate::residence::number::canonical;
 use crate::values::address::implies_address;
 use crate::{
     BirthDate, Household, PersonData, PersonField, Place, RelatedPerson, Sex, TemporaryStay,
-    UnitsOn, fold,
+    UnitsOn,
 };
 
 pub(super) struct Overlay<'a> {
@@ -172,8 +173,9 @@ pub(super) fn real_number(household: &Household) -> Option<&str> {
 /// `None` if the row's household replaces the stored one whole.
 fn household(stored: Option<&Household>, row: &Household) -> Option<Household> {
     let stored = stored.filter(|it| it.head().is_some() == row.head().is_some())?;
-    let is_renumbered = real_number(row)
-        .is_some_and(|new| (stored.number()).is_none_or(|old| fold(old.as_str()) != fold(new)));
+    let is_renumbered = real_number(row).is_some_and(|new| {
+        (stored.number()).is_none_or(|old| canonical(old.as_str()) != canonical(new))
+    });
     let number = if is_renumbered { row } else { stored }.number();
     let is_same_relation = (stored.relation_text().zip(row.relation_text()))
         .is_some_and(|(old, new)| is_same_text(old.as_str(), new.as_str()));

@@ -1,0 +1,103 @@
+//! Members whose head is not found, and numbers that are written in several ways.
+
+use banyan_domain::legacy::{Repair, has_drifted};
+use banyan_domain::{FeatureLevel, FindingCode, TaskKind};
+
+use crate::reversals::has_task;
+use crate::story::Registry;
+use crate::upgrade_law;
+
+fn head(number: &str, address: &str) -> String {
+    format!(
+        "RegisterPerson; name: Hồ Văn Bính; sex: MALE; born: 1960-01-02; issued: 2025-03-02; \
+         lives-at: 40/412/{address}; household: {number} HEAD"
+    )
+}
+
+fn child(number: &str, address: &str) -> String {
+    format!(
+        "RegisterPerson; name: Hồ Thị Ba; born: 1990; issued: 2026-06-12; \
+         lives-at: 40/412/{address}; household: {number} CHILD; head: Hồ Văn Bính"
+    )
+}
+
+/// Enters forms at a level, after ward 16663 has absorbed 16666, and upgrades to the latest one.
+fn entered(level: FeatureLevel, forms: [&String; 2]) -> Registry {
+    let mut registry = Registry::at(level);
+    registry.step(
+        "ReformUnits; since: 2026-01-01; units: 16663 Phường Thành Vinh in 412 <- 16663 16666",
+        "accepted",
+    );
+    for form in forms {
+        registry.step(form, "accepted");
+    }
+    if level < FeatureLevel::LATEST {
+        assert!(!has_task(&registry, TaskKind::HeadNotFound));
+        let before = registry.view.clone();
+        registry.tell(&[("given", "an upgrade")]);
+        let repairs = upgrade_law::check(&before, &registry.view).unwrap();
+        assert!(repairs.contains_key(&Repair::WaitingMemberSettled));
+    }
+    for id in [1, 2] {
+        assert_eq!(has_drifted(&registry.view, &registry.record(id)), Ok(false));
+    }
+    registry
+}
+
+fn is_joined(registry: &Registry) -> bool {
+    let [one, other] = [1, 2].map(|id| registry.record(id).residence?.household());
+    one.is_some() && one == other
+}
+
+const LEVELS: [FeatureLevel; 2] = [FeatureLevel::RELEASE_0_4, FeatureLevel::LATEST];
+const HOME: &str = "16663/Xóm Lẻ";
+
+#[test]
+fn forms_meet_by_the_meaning_of_the_number_in_any_order() {
+    for (head, child) in [
+        (head("101.0", HOME), child("101", HOME)),
+        (head("H6", HOME), child("h06", HOME)),
+        (head("01", HOME), child("1.0", HOME)),
+        (head("7", "16666/Xóm Lẻ"), child("07", HOME)),
+    ] {
+        for level in LEVELS {
+            for forms in [[&head, &child], [&child, &head]] {
+                let registry = entered(level, forms);
+                assert!(is_joined(&registry), "{level} {forms:?}");
+                assert!(!has_task(&registry, TaskKind::HeadNotFound));
+            }
+        }
+    }
+}
+
+#[test]
+fn a_member_has_a_task_until_joining_or_dying() {
+    let forms = [head("7", HOME), child("7", "16663/Xóm Chùa")];
+    for level in LEVELS {
+        for (ending, joins) in [
+            (
+                "CorrectPerson; pin: #2; lives-at: 40/412/16663/Xóm Lẻ",
+                true,
+            ),
+            ("RecordDeath; pin: #2; died: DECEASED 2026-08-01", false),
+        ] {
+            let mut registry = entered(level, forms.each_ref());
+            let findings = registry.record(2).findings;
+            assert!(
+                findings
+                    .iter()
+                    .any(|it| it.code == FindingCode::HeadNotFound)
+            );
+            assert!(has_task(&registry, TaskKind::HeadNotFound));
+            registry.step(ending, "accepted");
+            assert_eq!(is_joined(&registry), joins);
+            assert!(!has_task(&registry, TaskKind::HeadNotFound));
+        }
+    }
+}
+
+#[test]
+fn a_decimal_point_does_not_multiply_a_number_by_ten() {
+    let forms = [head("101.0", HOME), child("1010", HOME)];
+    assert!(!is_joined(&entered(FeatureLevel::LATEST, forms.each_ref())));
+}
