@@ -27,6 +27,7 @@ pub(crate) mod search;
 mod short_stays;
 mod subject;
 pub(crate) mod tasks;
+mod tenants;
 
 use axum::Router;
 
@@ -40,6 +41,7 @@ pub(crate) const GROUP: Group = Group {
     messages: concat!(
         include_str!("counter/messages.txt"),
         include_str!("counter/civil.txt"),
+        include_str!("counter/households/messages.txt"),
         include_str!("counter/reversal.txt"),
         include_str!("counter/moves/messages.txt")
     ),

@@ -1,6 +1,8 @@
 //! What a review page says that a command will do, and the check that this still holds on saving.
 
 mod describe;
+mod family;
+mod shared;
 mod siblings;
 
 use std::time::Duration;
@@ -13,6 +15,7 @@ use maud::{Markup, html};
 use crate::page::Sent;
 use crate::{Group, Input, Page, outbox, person, ui};
 use describe::Description;
+use family::Family;
 use siblings::Siblings;
 
 pub(crate) const GROUP: Group = Group {
@@ -26,6 +29,7 @@ const LEADER_WAIT: Duration = Duration::from_secs(2);
 /// The result of a dry run, ready to be shown.
 pub(crate) struct Review {
     pub(crate) irreversible: bool,
+    family: Option<Family>,
     description: Description,
     findings: Vec<v1::Finding>,
     candidates: Vec<v1::PersonVersion>,
@@ -50,11 +54,17 @@ impl Review {
         let others = Box::pin(person::read_all(page, others))
             .await
             .unwrap_or_default();
+        let family = match effects {
+            Some(effects) => Box::pin(Family::of(page, command, effects)).await,
+            None => None,
+        };
+        let tabled = family.as_ref().map(Family::persons).unwrap_or_default();
         let description = effects
-            .map(|it| Description::of(page, it, &others, &newcomer))
+            .map(|it| Description::of(page, it, &others, &newcomer, &tabled))
             .unwrap_or_default();
         Self {
             irreversible: !description.irreversible.is_empty(),
+            family,
             description,
             findings: other_findings(accepted),
             late: accepted.late,
@@ -63,6 +73,11 @@ impl Review {
             candidates,
             siblings,
         }
+    }
+
+    /// Whether the review lists the form's persons in a table.
+    pub(crate) fn has_table(&self) -> bool {
+        self.family.is_some()
     }
 
     /// Goes inside the form that confirms the command.
@@ -79,6 +94,7 @@ impl Review {
                 (person::findings(page, &self.findings))
                 @if self.late { p.notice.warn { (page.t("job.late")) } }
                 (crate::admin::waiting::notice(page, &self.waiting))
+                @if let Some(family) = &self.family { (family.render(page)) }
                 (self.description.render(page))
                 (self.siblings.render(page))
                 @if !self.candidates.is_empty() {
@@ -289,8 +305,16 @@ fn digest(
                 it.members_after,
                 it.head_changes,
                 it.head_missing,
-                it.overruled.len()
+                it.overruled.len(),
+                it.number
             ]));
+            for member in &it.members {
+                add(serde_json::json!([
+                    member.person_id,
+                    member.relation,
+                    member.relation_text
+                ]));
+            }
         }
         for it in &effects.cards {
             add(serde_json::json!([

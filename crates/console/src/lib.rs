@@ -30,6 +30,7 @@ mod person;
 mod places;
 mod portal;
 mod queue;
+mod relation;
 mod reports;
 mod route;
 mod router;

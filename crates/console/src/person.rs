@@ -11,7 +11,7 @@ use banyan_wire::text::CodeList;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
-use crate::{Page, ui};
+use crate::{Page, relation, ui};
 
 /// A translated label and a value, which is empty if it is not recorded.
 pub(crate) type Row = (&'static str, String);
@@ -73,6 +73,11 @@ pub(crate) fn birth_date(person: &v1::PersonVersion) -> String {
             .as_ref()
             .and_then(|data| data.birth_date.as_ref()),
     )
+}
+
+pub(crate) fn sex(person: &v1::PersonVersion) -> v1::Sex {
+    let data = person.data.as_ref();
+    data.map_or(v1::Sex::Unspecified, v1::PersonData::sex)
 }
 
 /// The PIN, or the record number if no PIN leads to this record.
@@ -190,7 +195,10 @@ fn section(
                 let it = household.take().unwrap_or_default();
                 row("household_number", it.number.clone());
                 row("head", related(page, &it.head));
-                row("relation", relation(page, it.relation(), &it.relation_text));
+                row(
+                    "relation",
+                    relation::label(page, it.relation(), &it.relation_text, sex(person)),
+                );
                 row("members", related(page, &it.members));
             }
             Slot::Contact(_) => {
@@ -282,10 +290,6 @@ pub(crate) fn period(page: &Page, from: Option<&v1::Date>, until: Option<&v1::Da
         ends.filter(|(_, date)| date.is_some())
             .map(|(key, date)| page.tf(key, &[&ui::date(date)])),
     )
-}
-
-pub(crate) fn relation(page: &Page, relation: v1::Relation, text: &str) -> String {
-    ui::join(": ", [&word(page, relation.as_str_name()), text])
 }
 
 /// Translates an enum value. An unspecified one is empty.

@@ -10,7 +10,7 @@ pub(crate) use super::saved::saved;
 use super::subject::{self, Subject};
 use super::{
     OFFICES, households, kinship, moves, newborn, person_form, queued, registration, relatives,
-    residence,
+    residence, tenants,
 };
 use crate::drafts::Step;
 use crate::form::{Field, Form, source_fields};
@@ -31,13 +31,17 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     if input.is_new() && input.checked("person") && matches!(job.builder, Builder::Typed(_)) {
         Box::pin(suggest_from_record(&page, job, &mut input)).await?;
     }
+    let mut offered = Vec::new();
     match name {
         Name::JoinHousehold if input.checked("birth") && !input.checked("pin") => {
             Box::pin(newborn::identify(&page, &mut input)).await?;
         }
-        Name::RegisterStay | Name::DeclareAbsence if input.is_new() && !is_correction => {
+        Name::RegisterStay | Name::DeclareAbsence
+            if input.is_new() && !is_correction || input.get("step") == tenants::RENEW =>
+        {
             Box::pin(residence::suggest_renewal(&page, name, &mut input)).await;
         }
+        Name::EndStay => offered = Box::pin(tenants::offer_ending(&page, &mut input)).await,
         _ => {}
     }
     input.suggest("document.kind", job.document.code());
@@ -54,11 +58,17 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         ) => Box::pin(households::prepare(&page, &mut input, draft)).await?,
         (Name::RegisterBirth, _) => {
             let household = Box::pin(newborn::look_up(&page, &mut input)).await?;
-            html! { (person_form::name_warnings(&page, &input)) (household) }
+            let warnings = Box::pin(registration::complete_birth(&page, &mut input)).await;
+            html! { (person_form::name_warnings(&page, &input)) (warnings) (household) }
         }
         _ => person_form::name_warnings(&page, &input),
     };
     let mut intro = subject::help(&page, job);
+    if name == Name::JoinHousehold
+        && let Some(head) = Box::pin(households::name_head(&page, &input)).await
+    {
+        intro = html! { (intro) (head) };
+    }
     if is_correction {
         intro = html! { p.notice { (page.t("outbox.correcting")) } (intro) };
     }
@@ -72,6 +82,7 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
             (fields, kind)
         }
     };
+    fields.extend(offered);
     fields.extend(source_fields(&page, name, &mut input));
     let title = job.title(&page);
     let form = Form::new(&title, fields).intro(intro).review_note(note);

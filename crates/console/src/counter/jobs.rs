@@ -10,7 +10,7 @@ use super::events::Draft;
 use super::subject::Subject;
 use super::{
     civil_status, decisions, duplicates, households, kinship, registration, requests, residence,
-    short_stays,
+    short_stays, tenants,
 };
 use crate::{Input, Page};
 pub(super) use facts::Facts;
@@ -74,10 +74,10 @@ pub(crate) const JOBS: &[Job] = {
         job("head", Name::ChangeHead, ResidenceForm, Permanent, Typed(households::head), |it| it.may_become_head()),
         job("end-residence", Name::EndResidence, ResidenceForm, Permanent, Typed(residence::end), |it| it.is_active() && it.residence.permanent.is_some()),
 
-        job("stay", Name::RegisterStay, ResidenceForm, Temporary, Typed(households::stay), |it| it.is_active()),
-        job("end-stay", Name::EndStay, ResidenceForm, Temporary, Typed(residence::end_stay::<false>), |it| it.is_active() && it.residence.temporary.is_some()),
+        job("stay", Name::RegisterStay, ResidenceForm, Temporary, Typed(tenants::stay), |it| it.is_active()),
+        job("end-stay", Name::EndStay, ResidenceForm, Temporary, Typed(tenants::end), |it| it.is_active() && it.residence.temporary.is_some()),
         job("absence", Name::DeclareAbsence, ResidenceForm, Temporary, Typed(residence::absence), |it| it.is_active()),
-        job("end-absence", Name::EndAbsence, ResidenceForm, Temporary, Typed(residence::end_stay::<true>), |it| it.is_active() && it.residence.absence.is_some()),
+        job("end-absence", Name::EndAbsence, ResidenceForm, Temporary, Typed(residence::end_absence), |it| it.is_active() && it.residence.absence.is_some()),
         job("short-stay", Name::NotifyStay, ResidenceForm, Temporary, Typed(short_stays::notify), |it| it.is_active()),
         job("amend-short-stay", Name::AmendStay, ResidenceForm, Temporary, OnRecord(short_stays::amend::<false>), |it| !it.residence.short_stays.is_empty()),
 

@@ -12,7 +12,8 @@ use super::households;
 use crate::failure::is_temporary;
 use crate::form::{Field, is_confirmed};
 use crate::page::accepted;
-use crate::{Failure, Input, Page, documents, drafts, outbox, person, ui};
+use crate::relation::{self, Entered};
+use crate::{Failure, Input, Page, documents, drafts, outbox, ui};
 
 /// `mother`, `father` or nothing.
 const WITH: &str = "joins.with";
@@ -90,7 +91,9 @@ pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, Er
         if parents[0].is_empty() {
             input.set("joined.problem", no_parent);
         } else if let Some(home) = home(page, parents).await? {
-            let chosen = input.get("joins.relation").parse().ok();
+            let entered = Entered::read(input, "joins.");
+            let chosen = Some(entered.relation).filter(|it| *it != 0);
+            input.set("joined.relation_text", entered.text);
             let is_possible = |it: &i32| {
                 ![Relation::Spouse, Relation::Parent]
                     .map(i32::from)
@@ -110,7 +113,12 @@ pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, Er
         }
     }
     let relation = Relation::try_from(input.number::<i32>("joined.relation")).unwrap_or_default();
-    let relation = person::relation(page, relation, input.get("joins.relation_text"));
+    let relation = relation::label(
+        page,
+        relation,
+        input.get("joined.relation_text"),
+        v1::Sex::Unspecified,
+    );
     Ok(html! {
         @if input.checked(WITH) {
             p.notice { (page.tf("newborn.review", &[&input.get("joined.description"), &relation])) }
@@ -127,7 +135,7 @@ pub(super) fn fields(page: &Page, input: &Input) -> Vec<Field> {
     ];
     let choices = choices.map(|(value, key)| (value.to_owned(), page.t(key).to_owned()));
     let problem = input.get("joined.problem");
-    let [relation, text] = households::relation_fields(page, "joins.");
+    let [relation, text] = relation::fields(page, "joins.");
     let needs_text = input.number::<i32>("joins.relation") == Relation::Other as i32;
     let is_used = input.under("joins").any(|(name, _)| name != WITH);
     vec![
@@ -167,7 +175,7 @@ fn answers(page: &Page, birth: &Input) -> Input {
     for (name, source) in [
         ("other_pin", "joined.pin"),
         ("relation", "joined.relation"),
-        ("relation_text", "joins.relation_text"),
+        ("relation_text", "joined.relation_text"),
         // The list of drafts shows it.
         ("name", "name"),
     ] {

@@ -4,7 +4,7 @@ use banyan_wire::person::birth_data;
 use banyan_wire::v1::{self, OutboxState, command::Kind};
 
 use super::jobs::JOBS;
-use super::{newborn, person_form};
+use super::{newborn, person_form, tenants};
 use crate::person::{self, Row, word};
 use crate::{Failure, Input, Page, outbox, ui};
 
@@ -45,6 +45,7 @@ pub(super) async fn answers(page: &Page, tracking: &str) -> Result<Input, Failur
         }
         Some(Kind::RegisterStay(it)) => {
             input.set("absence", it.absence.to_string());
+            tenants::set_host(&mut input, it.host.as_ref());
             input.set("from", ui::date(it.from.as_ref()));
             input.set("until", ui::date(it.until.as_ref()));
             input.set_place("place", it.place.as_ref());
@@ -97,6 +98,7 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
         Some(Kind::RegisterStay(it)) => vec![
             ("counter.ground", word(page, it.absence().as_str_name())),
             ("outbox.place", page.dated_place(it.place.as_ref(), issued)),
+            ("homes.host", tenants::host_text(it.host.as_ref())),
             ("counter.first_day", ui::date(it.from.as_ref())),
             ("counter.last_day", ui::date(it.until.as_ref())),
         ],

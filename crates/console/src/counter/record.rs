@@ -9,7 +9,7 @@ use super::family::{self, Relatives};
 use super::{OFFICES, duplicates, jobs, moves, requests, search};
 use crate::cards::{file, images};
 use crate::person::{self, word};
-use crate::{Page, Reply, documents, ui};
+use crate::{Page, Reply, documents, relation, ui};
 
 const SHORT_STAYS_SHOWN: usize = 5;
 
@@ -51,13 +51,17 @@ pub(super) async fn details(
     let relatives = family::read(page, subject, residence).await?;
     let mut data = subject.data.clone().unwrap_or_default();
     // The table of members is current. The head on the form may have died or been renumbered.
-    if let (Some(on_form), Some(_)) = (&mut data.household, &residence.household) {
-        on_form.head = None;
+    if let Some(household) = &residence.household {
+        let shown = data.household.get_or_insert_default();
+        shown.head = None;
+        if !household.number.is_empty() {
+            shown.number.clone_from(&household.number);
+        }
     }
     Ok(html! {
         (section(page, "counter.personal", person::personal(page, subject, &data), html! {}))
         (family::render(page, subject, &relatives))
-        (section(page, "counter.residence", person::residence(page, subject, &data), household(page, residence, &relatives)))
+        (section(page, "counter.residence", person::residence(page, subject, &data), household(page, subject, residence, &relatives)))
     })
 }
 
@@ -150,7 +154,18 @@ fn section(page: &Page, title: &str, rows: Vec<person::Row>, more: Markup) -> Ma
     }
 }
 
-fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives) -> Markup {
+fn household(
+    page: &Page,
+    subject: &v1::PersonVersion,
+    residence: &v1::PersonResidence,
+    relatives: &Relatives,
+) -> Markup {
+    let relation_of = |member: &v1::HouseholdMember| {
+        let own = (!subject.pin.is_empty() && member.pin == subject.pin).then_some(subject);
+        let record = own.or(relatives.get(&member.pin));
+        let sex = record.map_or(v1::Sex::Unspecified, person::sex);
+        relation::label(page, member.relation(), &member.relation_text, sex)
+    };
     html! {
         @if residence.ended.is_some() {
             p.notice { (page.t("command.EndResidence")) ": " (word(page, residence.ended_by().as_str_name())) ", " (ui::date(residence.ended.as_ref())) }
@@ -161,7 +176,7 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
                 @for member in &household.members {
                     tr {
                         td { @if let Some(known) = relatives.get(&member.pin) { (person::link(known)) } @else { (ui::name(member.name.as_ref())) } }
-                        td { (person::relation(page, member.relation(), &member.relation_text)) @if member.from_form { br; small.muted { (page.t("field.from_forms")) } } }
+                        td { (relation_of(member)) @if member.from_form { br; small.muted { (page.t("field.from_forms")) } } }
                         td { (member.pin) }
                     }
                 }

@@ -4,13 +4,17 @@ use banyan_domain::PersonField::{self, *};
 use banyan_domain::units::PlaceOf;
 use banyan_wire::person::{Entry, Slot, slot, take_birth};
 use banyan_wire::v1::{self, command::Kind};
+use maud::{Markup, html};
 
 use super::events::Draft;
 use super::{newborn, person_form, relatives};
 use crate::form::{Field, own_place};
-use crate::{Input, Page, person};
+use crate::{Input, Page, person, ui};
 
 const CARERS: [PersonField; 3] = [Mother, Father, LegalRepresentative];
+/// A hidden field: the mother for whom the child's origin was filled in. It is done only once, so
+/// that the officer can clear it.
+const ORIGIN_OF: &str = "origin_of";
 
 /// Starts a birth from a parent's record, with the spouse as the other parent.
 pub(super) fn suggest_parents(
@@ -30,12 +34,61 @@ pub(super) fn suggest_parents(
     input.set("pin", "");
     input.set(own, person::number(parent));
     input.set(other, spouse.map_or("", |it| &it.pin));
-    input.set("ethnicity", data.ethnicity);
-    if let Some(native) = &data.native_place {
+    if own == "mother.pin" {
+        input.set(ORIGIN_OF, person::number(parent));
+    }
+    inherit(page, parent, input)
+}
+
+/// Fills in the child's ethnic group and native place from a parent, where they are empty.
+fn inherit(
+    page: &Page,
+    parent: &v1::PersonVersion,
+    input: &mut Input,
+) -> Result<(), v1::ErrorDetail> {
+    let Some(data) = &parent.data else {
+        return Ok(());
+    };
+    if !input.checked("ethnicity") {
+        input.set("ethnicity", &data.ethnicity);
+    }
+    if let (Some(native), None) = (&data.native_place, input.place("native_place")) {
         let today = page.place_today(parent, PlaceOf::Field(NativePlace), native)?;
         input.set_place("native_place", Some(&today));
     }
     Ok(())
+}
+
+/// Takes the child's origin from the mother, and returns the warnings for the review.
+pub(super) async fn complete_birth(page: &Page, input: &mut Input) -> Markup {
+    let mother = input.digits("mother.pin");
+    let is_empty = |input: &Input, name: &str| input.under(name).next().is_none();
+    let origin = ["ethnicity", "native_place"];
+    // After a failed read, the review warns of what is still empty.
+    if matches!(input.get("step"), "check" | "review")
+        && !mother.is_empty()
+        && mother != input.get(ORIGIN_OF)
+        && origin.iter().any(|name| is_empty(input, name))
+        && let Ok(Some(record)) = page.relative(&mother).await
+        && person::sex(&record) != v1::Sex::Male
+        && inherit(page, &record, input).is_ok()
+    {
+        input.set(ORIGIN_OF, mother);
+    }
+    let today = page.today();
+    let old = input.date("birth_date").filter(|born| {
+        born.month > 0
+            && (born.year + 1, born.month, born.day) <= (today.year, today.month, today.day)
+    });
+    html! {
+        @if old.is_some() { p.notice.warn { (page.tf("civil.old_birth", &[&ui::date(old.as_ref())])) } }
+        @for name in origin {
+            @if is_empty(input, name) {
+                @let label = page.t(&format!("field.{name}"));
+                p.notice.warn { (page.tf("civil.left_empty", &[&label])) }
+            }
+        }
+    }
 }
 
 pub(super) fn birth(page: &Page, input: &mut Input) -> Draft {
@@ -85,8 +138,12 @@ fn birth_fields(page: &Page, input: &Input, is_named: bool) -> Vec<Field> {
         Field::hidden(relatives::FOUND),
     ];
     fields.extend(
-        [Name, BirthDate, Ethnicity, Sex, BirthPlace, NativePlace].map(|it| control(it, "")),
+        [Name, BirthDate, Ethnicity, Sex, BirthPlace, NativePlace].map(|it| match it {
+            Ethnicity | NativePlace => control(it, "").hint("civil.from_mother"),
+            _ => control(it, ""),
+        }),
     );
+    fields.push(Field::hidden(ORIGIN_OF));
     fields.push(Field::heading("civil.parents"));
     fields.extend([Mother, Father].map(|it| control(it, "pin")));
     fields.push(Field::folded(

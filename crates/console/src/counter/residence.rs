@@ -6,6 +6,7 @@ use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
 use super::record::read_residence;
+use super::tenants;
 use crate::form::{Field, choices};
 use crate::{Input, Page, ui};
 
@@ -40,15 +41,18 @@ pub(super) async fn suggest_renewal(page: &Page, command: CommandName, input: &m
     };
     let residence = read_residence(page, &person).await.unwrap_or_default();
     let (field, stay) = match command {
-        CommandName::DeclareAbsence => (PersonField::TemporaryAbsence, residence.absence),
-        _ => (PersonField::TemporaryResidence, residence.temporary),
+        CommandName::DeclareAbsence => (PersonField::TemporaryAbsence, &residence.absence),
+        _ => (PersonField::TemporaryResidence, &residence.temporary),
     };
     if let Some(stay) = stay
         && let Some(place) = &stay.place
         && let Ok(today) = page.place_today(&person, PlaceOf::Field(field), place)
     {
         input.set_place("place", Some(&today));
-        if stay.absence != 0 {
+        if field == PersonField::TemporaryResidence {
+            tenants::set_host(input, stay.host.as_ref());
+            tenants::suggest_family(page, &residence.lodged_with, input);
+        } else if stay.absence != 0 {
             input.suggest("absence", stay.absence);
         }
     }
@@ -72,14 +76,16 @@ pub(super) fn period(
         place: input.place("place"),
         from: input.date("from"),
         until: input.date("until"),
+        host: tenants::host(input),
     };
     (fields, Kind::RegisterStay(stay.into()))
 }
 
-pub(super) fn end_stay<const ABSENCE: bool>(_: &Page, input: &mut Input) -> Draft {
+pub(super) fn end_absence(_: &Page, input: &mut Input) -> Draft {
     let end = v1::EndStay {
         pin: input.digits("pin"),
-        absence: ABSENCE,
+        absence: true,
+        ..Default::default()
     };
     (
         vec![Field::person("pin", "field.pin")],

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, Tie};
+use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, TaskKind, Tie};
 use maud::{Markup, html};
 
+use super::shared;
 use crate::counter::{family, reversal};
 use crate::person::{self, ByNumber, word};
 use crate::{Page, ui};
@@ -24,22 +25,29 @@ struct Writer<'a> {
     effects: &'a v1::Effects,
     others: &'a ByNumber,
     newcomer: &'a str,
+    tabled: &'a BTreeSet<u64>,
+    /// The changes of the `tabled` persons.
+    of_tabled: Vec<(String, Vec<String>)>,
     out: Description,
 }
 
 impl Description {
-    /// `newcomer` is the name of the person whom the command registers.
+    /// `newcomer` is the name of the person whom the command registers. `tabled` are the persons
+    /// whose household and relation the review shows in a table.
     pub(super) fn of(
         page: &Page,
         effects: &v1::Effects,
         others: &ByNumber,
         newcomer: &str,
+        tabled: &BTreeSet<u64>,
     ) -> Self {
         let mut writer = Writer {
             page,
             effects,
             others,
             newcomer,
+            tabled,
+            of_tabled: Vec::new(),
             out: Self::default(),
         };
         for record in effects.records.iter().chain(&effects.outside) {
@@ -52,8 +60,21 @@ impl Description {
             writer.card(card);
         }
         let mut out = writer.out;
+        let once = shared::group(&writer.of_tabled).into_iter().map(|group| {
+            let who = match group.persons.len() {
+                count if count > 1 && count == tabled.len() => {
+                    page.t("effects.everyone").to_owned()
+                }
+                _ => group.persons.join(", "),
+            };
+            (
+                who,
+                Vec::from_iter(group.lines.into_iter().map(str::to_owned)),
+            )
+        });
+        out.changes = once.chain(out.changes).collect();
         out.changes.retain(|(_, lines)| !lines.is_empty());
-        let is_empty = out.changes.is_empty() && out.irreversible.is_empty();
+        let is_empty = out.changes.is_empty() && out.irreversible.is_empty() && tabled.is_empty();
         out.notes.extend(effects.more.then_some("effects.more"));
         out.notes
             .extend(match (page.actor().role.area(), is_empty) {
@@ -163,7 +184,11 @@ impl Writer<'_> {
             "" => page.t("effects.empty").to_owned(),
             _ => text.replace('\n', "; "),
         };
-        let compared = person::comparable(before, after);
+        let is_tabled = self.tabled.contains(&before.person_id);
+        let mut compared = person::comparable(before, after);
+        if is_tabled && let (Some(old), Some(new)) = (&mut compared.data, &after.data) {
+            old.household.clone_from(&new.household);
+        }
         for ((label, old), (_, new)) in person::rows(page, &compared)
             .into_iter()
             .zip(person::rows(page, after))
@@ -195,12 +220,18 @@ impl Writer<'_> {
                 .filter(|it| it.1)
                 .map(|it| page.t(it.0).to_owned()),
         );
+        // The end of a term is a reminder for later, not work that this command makes.
+        let is_work = |kind: &TaskKind| !matches!(kind, TaskKind::StayEnds | TaskKind::AbsenceEnds);
         lines.extend(
             effect
                 .tasks()
+                .filter(is_work)
                 .map(|it| page.tf("effects.task", &[&word(page, it.as_str_name())])),
         );
-        self.out.changes.push((who, lines));
+        match is_tabled {
+            true => self.of_tabled.push((who, lines)),
+            false => self.out.changes.push((who, lines)),
+        }
     }
 
     /// Describes a new or changed link, unless it goes among the irreversible steps.

@@ -37,8 +37,10 @@ pub(crate) struct Field {
     pub(super) unfolded: Option<bool>,
     /// For the place of a past event: the field that holds its date.
     dated_by: Option<&'static str>,
-    /// Choices of a list that also get a button.
-    shortcuts: &'static [i32],
+    /// Choices of a list that also get a button, separated by spaces.
+    shortcuts: String,
+    /// The review leaves the answer to its table of persons, if it has one.
+    pub(super) is_in_table: bool,
     control: Control,
 }
 
@@ -90,7 +92,8 @@ impl Field {
             names_subject: name == "pin",
             unfolded: None,
             dated_by: None,
-            shortcuts: &[],
+            shortcuts: String::new(),
+            is_in_table: false,
             optional: matches!(
                 control,
                 Control::Heading
@@ -158,8 +161,16 @@ impl Field {
         }
     }
 
-    pub(crate) fn shortcuts(self, shortcuts: &'static [i32]) -> Self {
+    pub(crate) fn shortcuts(self, values: &[&str]) -> Self {
+        let shortcuts = values.join(" ");
         Self { shortcuts, ..self }
+    }
+
+    pub(crate) fn in_table(self) -> Self {
+        Self {
+            is_in_table: true,
+            ..self
+        }
     }
 
     pub(crate) fn hidden(name: &str) -> Self {
@@ -434,11 +445,10 @@ impl Field {
     ) -> Markup {
         let name = &self.name;
         let numeric = self.control == Control::Digits;
-        let shortcuts = ui::join(" ", self.shortcuts.iter().map(i32::to_string));
-        let shortcuts = Some(shortcuts).filter(|it| !it.is_empty());
+        let shortcuts = Some(self.shortcuts.as_str()).filter(|it| !it.is_empty());
         let select = |choices: &Choices| {
             html! {
-                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) data-search[choices.len() > PLAIN_LIST_MAX] data-shortcuts=[&shortcuts] {
+                select id=(name) name=(name) aria-describedby=(help) aria-invalid=(invalid) data-search[choices.len() > PLAIN_LIST_MAX] data-shortcuts=[shortcuts] {
                     @if self.optional || value.is_empty() { option value="" { "—" } }
                     (options_keeping(page, choices, value))
                 }

@@ -1,5 +1,7 @@
 //! The two pages of a form: its fields and its review.
 
+use std::collections::BTreeSet;
+
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::CommandName;
@@ -61,6 +63,10 @@ impl Form {
             button.button name="step" value="review" { (page.t("form.continue")) }
             span.muted data-draft-state="kept" hidden { (page.t("draft.kept")) }
         };
+        // Rows of a family share their labels. Each row still shows its own problem.
+        let (mut seen, mut distinct) = (BTreeSet::new(), problems.to_vec());
+        distinct
+            .retain(|(at, text)| seen.insert((at.map(|at| &self.fields[at].label), text.clone())));
         let title = page.t(&self.title);
         let body = html! {
             h1 { (title) }
@@ -68,7 +74,7 @@ impl Form {
                 .notice.bad role="alert" tabindex="-1" autofocus {
                     h2 { (page.t("form.problem")) }
                     ul {
-                        @for (at, text) in problems {
+                        @for (at, text) in &distinct {
                             @match at.map(|at| &self.fields[at]) {
                                 Some(field) => li { a href={ "#" (field.name) } {
                                     @if *text != field.missing(page) { (page.t(&field.label)) ": " }
@@ -102,8 +108,9 @@ impl Form {
     ) -> Response {
         page.visit.reach(&self.title, Step::Review, input);
         let (mut sections, mut scans) = (Vec::new(), Vec::new());
+        let has_table = effects.is_some_and(Review::has_table);
         for fields in self.fields.chunk_by(|_, next| !next.is_heading()) {
-            sections.push(Box::pin(section(page, input, fields)).await);
+            sections.push(Box::pin(section(page, input, fields, has_table)).await);
         }
         for field in &self.fields {
             scans.extend(Box::pin(field.scanned_card(page, input)).await);
@@ -169,9 +176,12 @@ impl Form {
 }
 
 /// The answers under one heading, each with a link to its field.
-async fn section(page: &Page, input: &Input, fields: &[Field]) -> Markup {
+async fn section(page: &Page, input: &Input, fields: &[Field], has_table: bool) -> Markup {
     let mut rows = Vec::new();
     for field in fields {
+        if has_table && field.is_in_table {
+            continue;
+        }
         let answer = field.answer(page, input).await;
         if !answer.is_empty() {
             rows.push((field, answer));

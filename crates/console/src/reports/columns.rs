@@ -42,7 +42,7 @@ pub(super) const HOME: Column = Column("field.permanent_residence", |page, it| {
 pub(super) const HEAD: Column = Column("field.head", |_, it| it.membership().2);
 pub(super) const RELATION: Column = Column("field.relation", |page, it| {
     let (relation, text, _) = it.membership();
-    person::relation(page, relation, &text)
+    crate::relation::label(page, relation, &text, it.data.sex())
 });
 pub(super) const STATUS: Column =
     Column("field.status", |page, it| match it.person.life_status() {

@@ -364,7 +364,7 @@ pub(super) async fn household(page: Page, Path(id): Path<u64>) -> Reply {
         (frame::heading(&page, &page.home(&subject), "", true))
         (ui::table(page.t("field.members"), &heads, html! {
             @for it in &members {
-                tr { td { (ui::name(it.name.as_ref())) } td { (it.pin) } td { (person::relation(&page, it.relation(), &it.relation_text)) } }
+                tr { td { (ui::name(it.name.as_ref())) } td { (it.pin) } td { (crate::relation::of_member(&page, it)) } }
             }
         }))
     };

@@ -87,12 +87,12 @@ test("the counter's common jobs", async (t) => {
     await fill(newWard, { pin: FATHER, "place.detail": "12 Ngũ Xã", consented: true, "document.number": "CT-1" });
     for (const [at, pin] of [MOTHER, SON, GIRL].entries()) {
       await fill(newWard, { [`members[${at}].pin`]: pin });
-      await newWard.getByRole("button", { name: at ? "Child" : "Spouse", exact: true }).nth(at).click();
+      await newWard.getByRole("button", { name: at ? "Child" : "Wife", exact: true }).nth(at).click();
     }
     await inspect(newWard, "move");
     await inspectPhone(newWard, "move");
     await save(newWard);
-    await shows(newWard, /Awaiting confirmation[^]*Spouse[^]*Child[^]*Child/);
+    await shows(newWard, /Awaiting confirmation[^]*Wife[^]*Child[^]*Child/);
     assert.equal(await clicks.reset(), 7);
     await follow(newWard, "Withdraw the request");
     await save(newWard, { reason: "Chưa chuyển" });
@@ -148,10 +148,10 @@ test("the counter's common jobs", async (t) => {
     const pin = await ward.innerText(".panel strong");
     await open(ward, HEIR);
     await follow(ward, "New head of household");
-    await save(ward, { "members[0].relation": "Spouse", consented: true, "document.number": "CT-3" });
+    await save(ward, { "members[0].relation": "Wife", consented: true, "document.number": "CT-3" });
 
     await ward.goto(`/console/counter/join?person=${(await record(pin)).person_id}`);
-    assert.deepEqual([await ward.inputValue("#other_pin"), await ward.inputValue("#relation")], [BRIDE, "4"]);
+    assert.deepEqual([await ward.inputValue("#other_pin"), await ward.inputValue("[name=relation]")], [BRIDE, "4"]);
     await ward.goto("/console/start");
     await follow(ward, "Move into a household");
     assert.equal(await ward.inputValue("#pin"), pin);

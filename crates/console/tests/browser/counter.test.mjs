@@ -145,11 +145,11 @@ test("the counter", async (t) => {
     await follow(page, "Trần Văn Mẫu");
     await follow(page, "Move to a new address");
     await fill(page, { ...place("Phường Ba Đình"), "place.detail": "12 Ngũ Xã" });
-    await fill(page, { "members[0].pin": WIFE, "members[0].relation": "Spouse" });
+    await fill(page, { "members[0].pin": WIFE, "members[0].relation": "Wife" });
     await inspectBoth(page, "household");
     await save({ consented: true });
     await register("join", { pin: child, other_pin: WIFE, relation: "Child", consented: true });
-    await shows(page, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Spouse/);
+    await shows(page, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Wife/);
   });
 
   await t.test("corrects one item, shows it in the history and answers the request", async () => {

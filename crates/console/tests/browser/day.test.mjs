@@ -95,7 +95,7 @@ test("a ward's day", async (t) => {
   await t.test("a family moves once the ward confirms", async () => {
     await start(newWard, "Thường trú tại chỗ ở mới");
     await fill(newWard, { pin: MOVER, "place.detail": "12 Ngũ Xã", consented: true });
-    for (const [at, pin, relation] of [[0, WIFE, "Vợ, chồng"], [1, SON, "Con"]]) {
+    for (const [at, pin, relation] of [[0, WIFE, "Vợ"], [1, SON, "Con"]]) {
       await fill(newWard, { [`members[${at}].pin`]: pin, [`members[${at}].relation`]: relation });
     }
     await save(newWard, { "document.number": "CT-2" });

@@ -63,7 +63,7 @@ test("a family", async (t) => {
   await t.test("is requested in one form, which opens no record", async () => {
     await ward.goto("/console/counter/household");
     await fill(ward, { pin: MAN, "place.detail": "12 Ngũ Xã", consented: true });
-    await add(0, WIFE, "Spouse");
+    await add(0, WIFE, "Wife");
     await add(1, WIFE, "Child");
     await enter({});
     assert.match(await ward.innerText('[id="members[1].pin-help"]'), /Lê Thị Hòa.*listed twice/);
@@ -117,7 +117,7 @@ test("a family", async (t) => {
     await ward.reload();
     await shows(ward, /Closed\s+\d[^\n]* · \S/);
     await follow(ward, "Trần Văn Bé");
-    await shows(ward, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Spouse/);
+    await shows(ward, /12 Ngũ Xã, Phường Ba Đình[^]*Lê Thị Hòa\s+Wife/);
   });
 
   await t.test("lapses with a death, is withdrawn, and serves a visitor", async () => {

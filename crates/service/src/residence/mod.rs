@@ -1,6 +1,7 @@
 //! Reads of residence.
 
 pub(crate) mod counts;
+mod features;
 pub(crate) mod guests;
 pub(crate) mod lookup;
 pub(crate) mod moves;

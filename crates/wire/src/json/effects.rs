@@ -37,6 +37,9 @@ struct HouseholdEffect {
     /// Those who would be shown as "member", because the records contradict the entered relation.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overruled: Vec<OverruledRelation>,
+    /// The number of the household in which the command registers persons or a new head.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    number: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -85,6 +88,7 @@ impl Effects {
             head_changes: it.head_changes,
             head_missing: it.head_missing,
             overruled: it.overruled.iter().map(overruled).collect(),
+            number: (!it.number.is_empty()).then(|| it.number.clone()),
         };
         let card = |it: &v1::CardEffect| CardEffect {
             card: it.card,

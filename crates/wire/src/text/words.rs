@@ -135,6 +135,12 @@ pub fn in_vietnamese(value: &str) -> Option<&'static str> {
         .next()
 }
 
+/// The everyday words for relations that are stored as `other`.
+pub fn other_relations() -> impl Iterator<Item = &'static str> {
+    let rows = EVERYDAY.iter().filter(|(value, _)| *value == "other");
+    rows.flat_map(|(_, names)| names.split('|'))
+}
+
 /// Whether [`word`] knows this text only as an everyday word. Release 0.2 knew none of them.
 #[must_use]
 pub fn is_everyday_word(text: &str) -> bool {

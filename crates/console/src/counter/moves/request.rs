@@ -6,8 +6,9 @@ use banyan_wire::v1::{self, MoveState, MoverState, command::Kind};
 use maud::{Markup, html};
 
 use super::{LISTS, form_of, path, read};
-use crate::counter::OFFICES;
+use crate::counter::{OFFICES, tenants};
 use crate::form::{Field, Form};
+use crate::relation::{label, sex_in_pin};
 use crate::{Failure, Input, Page, Reply, documents, person, ui};
 
 pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
@@ -142,6 +143,8 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
         ("moves.kind", page.t(form_of(request).1).to_owned()),
         ("counter.new_address", page.destination(request)),
         ("moves.host", host),
+        ("field.household_number", asked.number.clone()),
+        ("homes.host", tenants::host_text(asked.host.as_ref())),
         ("counter.first_day", ui::date(asked.date.as_ref())),
         ("counter.last_day", ui::date(asked.until.as_ref())),
         ("form.source", ui::join(" · ", document)),
@@ -151,7 +154,7 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
     let rows = html! {
         @for (mover, named) in request.movers.iter().zip(&asked.members) {
             @let relation = if named.relation == 0 { v1::Relation::Head } else { named.relation() };
-            @let relation = asked.until.is_none().then(|| person::relation(page, relation, &named.relation_text));
+            @let relation = asked.until.is_none().then(|| label(page, relation, &named.relation_text, sex_in_pin(&mover.pin)));
             tr { (mover_cells(page, mover, relation.unwrap_or_default())) }
         }
     };

@@ -90,9 +90,57 @@ impl<'a> Reader<'a> {
         Ok(all)
     }
 
+    /// Adds the number, the head, and the members whose address, head or relation changes.
+    fn describe_destination(
+        &self,
+        before: Option<&HouseholdVersion>,
+        after: &HouseholdVersion,
+        effect: &mut v1::HouseholdEffect,
+        named: &mut Vec<PersonId>,
+    ) -> Result<(), ViewFault> {
+        let unmoved = before.filter(|it| it.place == after.place && it.head() == after.head());
+        // If no seat changes, as when only the number does, the command is about everybody.
+        let unmoved = unmoved.filter(|it| it.members != after.members);
+        for member in after.living() {
+            let is_head = Some(member.person) == after.head();
+            let changes = unmoved.is_none_or(|it| !it.members.contains(member));
+            if !is_head && !changes {
+                continue;
+            }
+            // Of a newborn from another area, the caller may read only the identity so far.
+            let record = self.view.version(member.person)?;
+            let Some(shown) = record.and_then(|it| Some(with_fields(&it, self.fields(&it)?)))
+            else {
+                continue;
+            };
+            let data = shown.data.unwrap_or_default();
+            named.push(member.person);
+            if is_head {
+                effect.head.clone_from(&data.name);
+            }
+            if changes {
+                let words = member.to_head.words();
+                effect.members.push(v1::MemberEffect {
+                    person_id: shown.person_id,
+                    pin: shown.pin,
+                    name: data.name,
+                    birth_date: data.birth_date,
+                    sex: data.sex,
+                    relation: member.to_head.relation().code(),
+                    relation_text: words.map_or("", |it| it.as_str()).to_owned(),
+                });
+            }
+        }
+        let number = after.number.as_ref();
+        effect.number = number.map(|it| it.as_str().to_owned()).unwrap_or_default();
+        Ok(())
+    }
+
+    /// `arrival` is a person whom the command registers in a household, or makes its head.
     fn household(
         &self,
         after: &HouseholdVersion,
+        arrival: Option<PersonId>,
         named: &mut Vec<PersonId>,
     ) -> Result<Option<v1::HouseholdEffect>, ViewFault> {
         let before = self.view.household(after.household)?;
@@ -110,7 +158,7 @@ impl<'a> Reader<'a> {
         if !is_visible {
             return Ok(None);
         }
-        Ok(Some(v1::HouseholdEffect {
+        let mut effect = v1::HouseholdEffect {
             overruled: self.overruled(before.as_ref(), after, named)?,
             household_id: before.as_ref().map_or(0, |it| it.household.get()),
             members_before: before.as_ref().map_or(0, count),
@@ -118,7 +166,12 @@ impl<'a> Reader<'a> {
             head_changes: before.as_ref().is_some_and(|it| it.head() != after.head()),
             head_missing: after.task().is_some(),
             place: banyan_wire::person::place_to_wire(&after.place),
-        }))
+            ..Default::default()
+        };
+        if after.living().any(|it| Some(it.person) == arrival) {
+            self.describe_destination(before.as_ref(), after, &mut effect, named)?;
+        }
+        Ok(Some(effect))
     }
 }
 
@@ -135,6 +188,15 @@ pub(super) fn of(
         Some(PersonRef::Record(person)) => Some(person),
         None => None,
     };
+    let arrival = subject.filter(|_| {
+        matches!(
+            envelope.command.name(),
+            CommandName::RegisterHousehold
+                | CommandName::ChangeHead
+                | CommandName::JoinHousehold
+                | CommandName::RequestMove
+        )
+    });
     let (reader, counters) = (Reader::new(view, &envelope.actor, day)?, view.counters()?);
     let (mut effects, mut persons, mut room) = (
         v1::Effects::default(),
@@ -168,7 +230,7 @@ pub(super) fn of(
             Mutation::PutHousehold(after) => {
                 effects
                     .households
-                    .extend(reader.household(after, &mut persons)?);
+                    .extend(reader.household(after, arrival, &mut persons)?);
                 continue;
             }
             Mutation::SetCardEntry(_, Some(CardValue::Card(after))) => (after.id, Some(&**after)),

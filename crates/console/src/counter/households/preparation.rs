@@ -1,0 +1,87 @@
+//! What the household and stay forms read from the registry before they are shown.
+
+use banyan_domain::PersonRef;
+use banyan_wire::errors::Code;
+use banyan_wire::v1;
+use maud::{Markup, html};
+
+use super::members::{ASKS, MEMBER_PARTS, NUMBER, set_member};
+use super::read_members;
+use crate::counter::events::Draft;
+use crate::counter::{moves, tenants};
+use crate::{Failure, Input, Page, relation, ui};
+
+/// Fills in a form that repeats an earlier request, or finds out whether it must ask another area.
+/// Returns the note for the review page.
+pub(in crate::counter) async fn prepare(
+    page: &Page,
+    input: &mut Input,
+    draft: fn(&Page, &mut Input) -> Draft,
+) -> Result<Markup, Failure> {
+    if input.is_new() && input.checked("again") {
+        repeat(moves::read(page, input.number("again")).await?, input);
+    }
+    if matches!(input.get("step"), "check" | "review") && page.service().has_level_three() {
+        input.set(ASKS, "");
+        let (_, kind) = draft(page, input);
+        let asks = match page.dry_run(input.get("key"), input.command(kind)).await {
+            // A newborn from another area shows no record, but joins the household at once.
+            Ok(it) => it.effects.is_some_and(|it| {
+                it.records.is_empty() && it.outside.is_empty() && it.households.is_empty()
+            }),
+            // The key is used if an earlier attempt has saved this form as a request.
+            Err(detail) => {
+                detail
+                    .causes
+                    .iter()
+                    .any(|it| it.reason == "denial.home_elsewhere")
+                    || detail.known_code() == Some(Code::IdempotencyKeyReused)
+            }
+        };
+        input.set(ASKS, if asks { "on" } else { "" });
+    }
+    Ok(html! { @if input.checked(ASKS) { p.notice.warn { (page.t("moves.request_note")) } } })
+}
+
+/// Names the head of the household that the form joins, if the officer may read it.
+pub(in crate::counter) async fn name_head(page: &Page, input: &Input) -> Option<Markup> {
+    let number = input.digits("other_pin");
+    if matches!(input.get("step"), "confirm" | "queue") || PersonRef::parse(&number).is_err() {
+        return None;
+    }
+    let member = page.relative(&number).await.ok().flatten();
+    let member = member.filter(|it| it.withheld.is_empty())?;
+    let members = read_members(page, &member).await.ok()?;
+    let head = members
+        .iter()
+        .find(|it| it.relation() == v1::Relation::Head)?;
+    let name = ui::name(head.name.as_ref());
+    Some(html! { p.notice { (page.tf("homes.head", &[&name, &page.home(&member)])) } })
+}
+
+/// Leaves out the dead. Without the head, the officer has to name another.
+fn repeat(earlier: v1::Move, input: &mut Input) {
+    let request = earlier.request.unwrap_or_default();
+    let persons = request.members.into_iter().zip(earlier.movers).enumerate();
+    for (at, (named, _)) in persons.filter(|(_, (_, it))| it.state() != v1::MoverState::Gone) {
+        let sex = relation::sex_in_pin(&named.pin);
+        let [choice, text] = relation::answers(named.relation(), &named.relation_text, sex);
+        let row = [named.pin, choice, text];
+        match at.checked_sub(1) {
+            Some(at) => set_member(input, at, row),
+            None => MEMBER_PARTS
+                .into_iter()
+                .zip(row)
+                .for_each(|(name, value)| input.set(name, value)),
+        }
+    }
+    input.set_place("place", request.place.as_ref());
+    input.set("other_pin", request.other_pin);
+    input.set("until", ui::date(request.until.as_ref()));
+    input.set(NUMBER, request.number);
+    tenants::set_host(input, request.host.as_ref());
+    input.set(
+        "document.number",
+        earlier.document.unwrap_or_default().number,
+    );
+}
