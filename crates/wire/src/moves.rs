@@ -7,7 +7,7 @@ use banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     Command, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place, Principal, Reason,
-    Relation, RelationToHead, TemporaryStay, Timestamp,
+    Relation, RelationToHead, TemporaryStay, Text, Timestamp,
 };
 
 use crate::command::{read_to_head, words};
@@ -44,6 +44,10 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
             None => Destination::NewHousehold(place),
         })
     };
+    let number = gather.optional("number", &request.number, Text::new);
+    if number.is_some() && (joins || request.until.is_some()) {
+        gather.add("number", reasons::MOVE_NUMBER);
+    }
     let mut members = Vec::new();
     for (at, member) in request.members.iter().enumerate() {
         let is_head = !joins && (at == 0 || request.until.is_some());
@@ -52,6 +56,7 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
     let (destination, date) = gather.finish(destination.zip(date))?;
     Ok(RequestMove {
         members,
+        number,
         destination,
         date,
         consented: request.consented,
@@ -89,6 +94,7 @@ pub(crate) fn request_to_wire(request: &RequestMove) -> v1::RequestMove {
     };
     v1::RequestMove {
         members: request.members.iter().map(member).collect(),
+        number: request.number.as_ref().map_or("", Text::as_str).to_owned(),
         place: place.map(|it| place_to_wire(it).unwrap_or_default()),
         other_pin: other_pin.into(),
         date: Some(date_to_wire(request.date)),

@@ -104,7 +104,7 @@ pub(crate) struct Scan {
     /// Instead, list the records that this import made
     #[arg(long, value_name = "ID", conflicts_with_all = ["province", "unit", "due"])]
     import: Option<String>,
-    /// With --unit, list only the household with this number
+    /// With --unit, list only the household with this number or `#id`
     #[arg(long, value_name = "NUMBER", requires = "unit")]
     household: Option<String>,
     /// List only records with findings

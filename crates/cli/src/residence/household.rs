@@ -28,7 +28,7 @@ pub(crate) enum Command {
     Register(Register),
     /// Add a person to an existing household
     Join(Join),
-    /// Change the head of a household; all members must be listed
+    /// Change the head or the number of a household; all members must be listed
     #[command(after_help = MEMBERS)]
     Head {
         /// Effective date: yyyy-mm-dd [default: today]
@@ -67,6 +67,9 @@ pub(crate) struct Head {
         allow_hyphen_values = true
     )]
     members: Vec<String>,
+    /// The household's number [default: a whole household keeps its number within its ward]
+    #[arg(long, value_name = "NUMBER")]
+    number: Option<String>,
     #[command(flatten)]
     filing: Filing,
 }
@@ -157,6 +160,7 @@ impl Head {
         Ok(v1::RegisterHousehold {
             pin,
             members,
+            number: self.number.clone().unwrap_or_default(),
             date: self.filing.write.day(),
             ..v1::RegisterHousehold::default()
         })

@@ -75,6 +75,9 @@ pub(crate) struct Request {
     /// Join this person's household instead
     #[arg(long, value_name = "PIN", conflicts_with_all = ["place", "until"])]
     join: Option<String>,
+    /// The new household's number
+    #[arg(long, value_name = "NUMBER", conflicts_with_all = ["join", "until"])]
+    number: Option<String>,
     /// First day at the new address: yyyy-mm-dd [default: today]
     #[arg(long, value_name = "DATE")]
     date: Option<String>,
@@ -171,6 +174,7 @@ impl Request {
             .map(|it| pin_from(it, "--join", &mut input));
         let request = v1::RequestMove {
             members,
+            number: self.number.clone().unwrap_or_default(),
             place: self
                 .place
                 .as_ref()

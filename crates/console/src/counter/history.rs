@@ -102,7 +102,9 @@ fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
         | Repair::FamilyRechecked => Some("counter.upgrade_family"),
         Repair::ChangeRestored => Some("counter.upgrade_change"),
         Repair::NationalityRestored => Some("counter.upgrade_nationality"),
-        Repair::HouseholdNumberRestored => Some("counter.upgrade_household_number"),
+        Repair::HouseholdNumberRestored | Repair::HouseholdNumberKept => {
+            Some("counter.upgrade_household_number")
+        }
         // It is shown as the officer's own request.
         Repair::VoidRequested => None,
     }

@@ -158,6 +158,7 @@ pub(super) fn head(page: &Page, input: &mut Input) -> Draft {
 fn named_household(input: &mut Input) -> v1::RegisterHousehold {
     v1::RegisterHousehold {
         pin: input.digits("pin"),
+        number: String::new(),
         place: None,
         members: take_members(input),
         date: input.date("date"),
@@ -259,6 +260,7 @@ fn with_members(page: &Page, input: &mut Input, (mut fields, kind): Draft) -> Dr
         relation_text: it.relation_text,
     });
     let request = v1::RequestMove {
+        number: String::new(),
         members: [first].into_iter().chain(others).collect(),
         place: input.place("place"),
         other_pin: input.digits("other_pin"),

@@ -589,6 +589,12 @@ impl Command {
             }
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
+            Self::RegisterHousehold(it) if it.number.is_some() => {
+                return Feature::HouseholdNumbers.level();
+            }
+            Self::RequestMove(it) if it.number.is_some() => {
+                return Feature::HouseholdNumbers.level();
+            }
             Self::RegisterPerson(it) | Self::ImportPerson(it, _) if !it.assumed.is_empty() => {
                 return Feature::ValueOrigins.level();
             }

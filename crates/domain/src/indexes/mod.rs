@@ -6,6 +6,7 @@
 pub(crate) mod book;
 pub(crate) mod name_forms;
 mod quality;
+pub(crate) mod registered;
 pub(crate) mod rows;
 pub(crate) mod rules;
 pub(crate) mod search;
@@ -15,6 +16,7 @@ mod term;
 pub use book::{book_year, document_key};
 pub use name_forms::NameForm;
 pub use quality::{Measure, QualityCounts};
+pub use registered::registered_term;
 pub use rows::row_terms;
 pub use search::{SearchKey, SearchValue, search_entries};
 pub use streets::street_term;

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
-use crate::indexes::{QualityCounts, Term, street_term};
+use crate::indexes::{QualityCounts, Term, registered_term, street_term};
 use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -140,6 +140,16 @@ impl<'a> Indexer<'a> {
         after: &PersonVersion,
     ) -> Result<(), ViewFault> {
         let new = street_term(after).filter(|it| before.and_then(street_term) != Some(*it));
+        new.map_or(Ok(()), |term| self.add_term(term, after.person))
+    }
+
+    /// Adds the [`registered_term`] of `after`, unless its indexed predecessor has it.
+    pub(crate) fn add_registered(
+        &mut self,
+        before: Option<&PersonVersion>,
+        after: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let new = registered_term(after).filter(|it| before.and_then(registered_term) != Some(*it));
         new.map_or(Ok(()), |term| self.add_term(term, after.person))
     }
 

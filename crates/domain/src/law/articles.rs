@@ -219,6 +219,7 @@ pub const ARTICLES: &[Article] = &[
     ),
     article(Rule::EverybodyNamed, RECORDS, (0, 0, 0), None, (0, 0)),
     article(Rule::HeadIsThere, RECORDS, (0, 0, 0), None, (0, 0)),
+    article(Rule::NumberIsFree, RECORDS, (0, 0, 0), None, (0, 0)),
     article(
         Rule::ResidenceConsent,
         "Law 68/2020/QH14 Art. 12(2), 20(2) and 25(1)",

@@ -87,6 +87,8 @@ coded! {
         AwayUnsaid = 32 "AWAY_UNSAID",
         /// Who is a citizen has not lost the nationality.
         NoCitizen = 33 "NO_CITIZEN",
+        /// An office gives a household no number that another one there has.
+        NumberIsFree = 40 "NUMBER_IS_FREE",
     }
 }
 
@@ -126,6 +128,7 @@ impl Rule {
                 | Self::HeadIsOfAge
                 | Self::EverybodyNamed
                 | Self::HeadIsThere
+                | Self::NumberIsFree
                 | Self::ResidenceConsent
                 | Self::InVietNam
                 | Self::StayLength
@@ -192,6 +195,9 @@ impl Rule {
             }
             Self::EverybodyNamed => "a change of head must list exactly the household's members",
             Self::HeadIsThere => "the household has no head: its members must appoint one first",
+            Self::NumberIsFree => {
+                "another household in the ward has this number: only a number below 1,000 may repeat, at another address"
+            }
             Self::ResidenceConsent => {
                 "consent is required from the owner, the head of the household being joined or left, and the parents of a child living apart from them"
             }

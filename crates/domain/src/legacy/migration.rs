@@ -3,6 +3,7 @@
 mod deletions;
 mod indexes;
 mod merges;
+mod numbers;
 mod repair;
 mod timeline;
 
@@ -78,7 +79,9 @@ pub fn migrate_to(
         FeatureLevel::RELEASE_0_5 => {
             let mut indexed = indexes::add_streets(view, persons.clone())?;
             indexed.extend(merges::recount(view, persons.clone())?);
+            indexed.extend(numbers::migrate(view, persons.clone())?);
             let repairs = [
+                Repair::HouseholdNumberKept,
                 Repair::NationalityRestored,
                 Repair::HouseholdNumberRestored,
                 Repair::LimitLifted,
@@ -223,6 +226,7 @@ fn repair_families(
     let is_due = match repair {
         Repair::NationalityRestored => families::lacks_nationality,
         Repair::HouseholdNumberRestored => families::lacks_number,
+        Repair::HouseholdNumberKept => families::is_member,
         Repair::LimitLifted => families::may_have_met_limit,
         Repair::FamilyRechecked => families::may_rest_on_assumption,
         _ => has_family,

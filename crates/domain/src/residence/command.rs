@@ -3,6 +3,7 @@
 use crate::engine::command::provenance::Reason;
 use crate::person::pin::Pin;
 use crate::residence::household::{AbsenceCase, RelationToHead, ResidenceEnding};
+use crate::residence::number::HouseholdNumber;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{StayId, Timestamp};
 use crate::values::places::Place;
@@ -30,6 +31,8 @@ pub struct RegisterHousehold {
     pub date: CalendarDate,
     /// Whoever the law asks has consented: the owner of the dwelling, the head of a household that somebody leaves, the parents of a child without them.
     pub consented: bool,
+    /// The number that the office gives the household (feature level 5).
+    pub number: Option<HouseholdNumber>,
 }
 
 /// Registers somebody in a household that there is, at its place.

@@ -26,7 +26,7 @@ pub struct Locality {
     pub ward: Option<WardCode>,
 }
 
-/// What a household is looked up by: a hash of its number, of four bytes, so that another one may share it. Zero: no number is known.
+/// What a household is looked up and sorted by. Another one may share it. Zero: none is known.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct HouseholdKey(pub u32);
 
@@ -51,7 +51,7 @@ impl fmt::Debug for HouseholdKey {
 }
 
 impl HouseholdKey {
-    /// That of a number as written.
+    /// The key below feature level 5: a hash of the number as written.
     #[must_use]
     pub fn of(number: &str) -> Self {
         let [first, second, third, fourth, ..] = *blake3::hash(number.as_bytes()).as_bytes();

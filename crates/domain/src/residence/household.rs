@@ -212,7 +212,8 @@ impl Member {
     }
 }
 
-/// One version of a household's record. Versions are added and never changed.
+/// One version of a household's record. Versions are added and never changed, except that the
+/// migration to feature level 5 gives the newest its number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HouseholdVersion {
     /// Which household.
@@ -221,6 +222,8 @@ pub struct HouseholdVersion {
     pub version: VersionNumber,
     /// Where: the permanent residence of all members whom an office has registered.
     pub place: Place,
+    /// The number under which its members are listed. Stored from feature level 5.
+    pub number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
     /// In the order in which they came. Of those who live there are at most [`HOUSEHOLD_MEMBERS_MAX`](crate::values::limits::HOUSEHOLD_MEMBERS_MAX), and nobody once
     /// all have left.
     pub members: Vec<Member>,

@@ -5,6 +5,7 @@
 
 pub use super::state::MoveView;
 
+use crate::residence::number::HouseholdNumber;
 use crate::values::codes::coded;
 use crate::{
     CalendarDate, CommandName, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place,
@@ -33,6 +34,8 @@ pub struct RequestMove {
     pub date: CalendarDate,
     /// As for [`RegisterHousehold::consented`](crate::RegisterHousehold::consented).
     pub consented: bool,
+    /// The number that the office gives a new household (feature level 5).
+    pub number: Option<HouseholdNumber>,
 }
 
 /// An answer to an open request.

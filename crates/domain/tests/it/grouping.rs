@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use banyan_domain::statistics::Census;
 use banyan_domain::{
     ApplyContext, Domicile, Envelope, FeatureLevel, FindingCode, LifeStatus, MemoryView, Mutation,
     NameKey, OverlayView, PersonId, PersonVersion, Position, Sex, Timestamp, Transition, Verdict,
@@ -189,6 +190,8 @@ fn domiciles_agree_with_records(view: &MemoryView) {
         .filter(|newest| !newest.is_emigrant())
         .map(|newest| {
             let mut domicile = Domicile::of(&newest.data);
+            let census = Census::of(view.features().unwrap(), newest.person);
+            domicile.household = census.domicile(newest).unwrap().household;
             // From level 4, a person whose residence has ended is in no unit.
             if view.features().unwrap().level.0 >= 4
                 && newest.residence.is_some_and(|it| it.ending().is_some())

@@ -12,6 +12,7 @@ mod events;
 mod family;
 mod feeds;
 pub(crate) mod lists;
+mod numbers;
 mod papers;
 mod past;
 mod reversals;
@@ -30,7 +31,8 @@ use banyan_domain::{CalendarDate, CommandName, PersonId, PersonVersion, Rejectio
 
 use self::counts::{Counts, forbids_arrival};
 use self::entries::{Entries, facts};
-use self::events::{Events, Step, fields, reversal};
+pub(crate) use self::events::Events;
+use self::events::{Step, fields, reversal};
 use self::reversals::Endings;
 use self::town::Town;
 use self::twins::Applied;
@@ -291,6 +293,10 @@ impl History {
             .check(command.as_ref(), view, [&self.town, &town], verdict);
         if verdict.applies && !town.records.is_empty() && verdict.step + 1 >= self.checks_from {
             family::check(&town, verdict);
+            let entered = command
+                .as_ref()
+                .filter(|_| !is_reversal && amends.is_none());
+            numbers::check(entered.map(|it| it.name()), [&self.town, &town], verdict);
             self.entries.check(&town, verdict);
             // Deriving everybody is slow, and most drift lasts.
             let is_due = command.is_none() || self.is_replay || self.blocks.len().is_multiple_of(8);

@@ -31,6 +31,7 @@ mod moves;
 mod name_index;
 mod namesakes;
 mod national_merger;
+mod numbers;
 mod one_pin;
 mod origins;
 mod outbox;

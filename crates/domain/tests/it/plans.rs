@@ -258,6 +258,7 @@ impl Plan {
                 Command::RegisterHousehold(Box::new(RegisterHousehold {
                     pin,
                     place: (!self.stale).then_some(place),
+                    number: None,
                     members: members.collect(),
                     date,
                     consented: self.salt > 0,

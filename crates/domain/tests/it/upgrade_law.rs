@@ -89,6 +89,7 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
             | Repair::LimitLifted
             | Repair::FamilyRechecked => is_family,
             Repair::VoidRequested | Repair::HouseholdNumberRestored => false,
+            Repair::HouseholdNumberKept => field == Household,
             Repair::NationalityRestored => match (old, new) {
                 (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
                     let nationality = None;

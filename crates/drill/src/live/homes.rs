@@ -48,6 +48,7 @@ impl Village {
             pin: self.pin(head),
             place: Some(place.clone()),
             members: self.named(&members),
+            number: String::new(),
             date: Some(date_to_wire(self.day)),
             consented: true,
         }));

@@ -286,6 +286,7 @@ pub fn divorce(one: &Known, other: &Known, seed: u64, index: u64) -> v1::Command
 pub fn household(head: &Known, other: &Known, seed: u64, index: u64) -> v1::Command {
     let registered = Kind::RegisterHousehold(Box::new(v1::RegisterHousehold {
         pin: head.pin.clone(),
+        number: String::new(),
         place: head.data.birth_registration_place.clone(),
         members: vec![v1::NamedMember {
             pin: other.pin.clone(),

@@ -19,6 +19,7 @@ fn residence(number: u64, kind: Kind) -> Command {
 fn household(head: &str, other: &str) -> Kind {
     Kind::RegisterHousehold(Box::new(RegisterHousehold {
         pin: head.to_owned(),
+        number: String::new(),
         place: Some(place(NGHE_AN)),
         members: vec![NamedMember {
             pin: other.to_owned(),

@@ -109,6 +109,9 @@ fn persons_are_found_and_counted_where_they_live() {
             assert_eq!(found, all, "{unit}");
             assert_eq!(listed(&mut centre, of(unit, "HK-8")).await, other, "{unit}");
         }
+        assert_eq!(listed(&mut centre, of(WARD, "hk08")).await, other);
+        assert_eq!(listed(&mut centre, of(WARD, "#6")).await, other);
+        assert_eq!(listed(&mut centre, of(WARD, "")).await.last(), other.last());
         assert!(listed(&mut centre, of(NGHE_AN, "HK-9")).await.is_empty());
         assert!(listed(&mut centre, of("00004", "")).await.is_empty());
 

@@ -9,6 +9,7 @@ pub(crate) mod lookup;
 pub(crate) mod new_pins;
 pub(crate) mod reading;
 mod reference;
+mod residents;
 pub(crate) mod scan;
 pub(crate) mod scope;
 mod selection;

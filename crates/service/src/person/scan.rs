@@ -374,7 +374,7 @@ impl Page {
                                 Err(it) => fault = Some(it),
                             }
                         }
-                        page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
+                        page.more = !page.has_room(stand, scan.page_size) || !room.takes(&shown);
                         if !page.more {
                             page.persons.push(shown);
                             let other = match task
@@ -427,6 +427,11 @@ impl Page {
             }
         }
         Ok(page)
+    }
+
+    /// A household that does not fit begins the next page.
+    fn has_room(&self, stand: Stand, page_size: usize) -> bool {
+        self.persons.is_empty() || self.persons.len() + stand.together() <= page_size
     }
 
     /// Behind whom the next page begins; none if there is none.

@@ -2,19 +2,19 @@
 
 use std::sync::OnceLock;
 
-use banyan_domain::civil::household_number;
 use banyan_domain::law::policy::Resource;
 use banyan_domain::units::{Area, may_settle};
 use banyan_domain::values::limits::HOUSEHOLD_NUMBER_CHARS_MAX;
 use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
-    AreaCode, CalendarDate, Domicile, HouseholdKey, ImportId, LifeStatus, Locality, PersonId,
-    PersonVersion, Pin, ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,
+    AreaCode, CalendarDate, ImportId, LifeStatus, Locality, PersonId, PersonVersion, Pin,
+    ProvinceCode, Task, Text, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::{Guest, ReadView, Series, schema};
 use banyan_wire::person::{self, date_to_wire};
 use banyan_wire::v1::{self, ScanPersonsRequest};
 
+use super::residents::{self, Resident};
 use crate::pipeline::validation::Faults;
 use crate::residence::guests::Guests;
 
@@ -46,7 +46,7 @@ pub(crate) enum Scope {
 #[derive(Clone, Copy)]
 pub(crate) enum Stand {
     Number(Pin),
-    Resident(Domicile, PersonId),
+    Resident(Resident),
     Record(PersonId),
     Task(Task, PersonId),
     Guest(Guest),
@@ -57,7 +57,7 @@ impl Stand {
     pub(crate) fn encode(self) -> Vec<u8> {
         match self {
             Self::Number(pin) => pin.as_str().into(),
-            Self::Resident(domicile, person) => schema::domicile_key(&domicile, person).into(),
+            Self::Resident(resident) => resident.encode(),
             Self::Record(person) => person.get().to_be_bytes().into(),
             Self::Task(task, person) => schema::task_key(&task, person).into(),
             Self::Guest(guest) => guest.key().into(),
@@ -72,14 +72,20 @@ impl Stand {
             Scope::Numbers(_) => Pin::parse(str::from_utf8(bytes).ok()?)
                 .ok()
                 .map(Self::Number),
-            Scope::Residents { .. } => {
-                schema::parse_domicile_key(bytes).map(|it| Self::Resident(it.0, it.1))
-            }
+            Scope::Residents { .. } => Resident::decode(bytes).map(Self::Resident),
             Scope::Due | Scope::DeceasedWithoutPin | Scope::Import(_) => {
                 (bytes.len() == 8).then_some(Self::Record(PersonId(last)))
             }
             Scope::Guests(_) => Guest::parse(bytes).map(Self::Guest),
             Scope::Tasks { .. } => schema::parse_task_key(bytes).map(|it| Self::Task(it.0, it.1)),
+        }
+    }
+
+    /// How many persons should be on one page from here on: a household, or only this one.
+    pub(crate) fn together(self) -> usize {
+        match self {
+            Self::Resident(resident) => resident.opens.max(1),
+            _ => 1,
         }
     }
 
@@ -279,22 +285,19 @@ impl Scope {
                 places,
             } => {
                 let after = match after {
-                    Some(Stand::Resident(domicile, person)) => Some((domicile, person)),
+                    Some(Stand::Resident(resident)) => Some(resident),
                     _ => None,
                 };
                 let number = household.as_ref().map(Text::as_str);
-                let key = number.map(HouseholdKey::of);
                 let places = found(places, || places_in(*area, *unsettled, view, units))?;
                 let mut read = Ok(());
-                view.visit_residents(places, key, after.as_ref(), |place, person| {
-                    // Another number may have the same key.
-                    let asked_for = number.is_none() || number == household_number(&person);
-                    let shown = match asked_for && *unsettled {
+                residents::visit(view, units, places, number, after, |resident, person| {
+                    let shown = match *unsettled {
                         true => may_settle(view, units, &person, *area),
-                        false => Ok(asked_for),
+                        false => Ok(true),
                     };
                     match shown {
-                        Ok(shown) => visit(Stand::Resident(place.0, place.1), person, shown),
+                        Ok(shown) => visit(Stand::Resident(resident), person, shown),
                         Err(fault) => {
                             read = Err(fault);
                             false
@@ -379,6 +382,7 @@ fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, Faul
 
 #[cfg(test)]
 mod tests {
+    use banyan_domain::{Domicile, HouseholdKey};
     use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 
     use super::*;
@@ -396,9 +400,14 @@ mod tests {
             locality: Locality::default(),
             household: HouseholdKey(7),
         };
+        let resident = Resident {
+            batch: (domicile, PersonId(2)),
+            person: PersonId(3),
+            opens: 0,
+        };
         let mut rng = StdRng::seed_from_u64(1);
         for (scope, stand) in [
-            (residents, Stand::Resident(domicile, PersonId(3))),
+            (residents, Stand::Resident(resident)),
             (Scope::Due, Stand::Record(PersonId(3))),
             (
                 Scope::Numbers(None),

@@ -1,6 +1,6 @@
 //! A person's residences and household, now or at an earlier time.
 
-use banyan_domain::civil::as_entered;
+use banyan_domain::civil::{as_entered, household_number};
 use banyan_domain::law::policy::{Action, Denial, Fields, is_at_home};
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,
@@ -306,10 +306,13 @@ fn shown(
     past: Past,
 ) -> Result<HouseholdNow, ViewFault> {
     let mut members = Vec::with_capacity(household.members.len());
+    let mut number = household.number.as_ref().map(|it| it.as_str().to_owned());
     for member in household.living() {
         let Some(person) = past.person(view, member.person)? else {
             continue;
         };
+        // Versions from below feature level 5 have no number of their own.
+        number = number.or_else(|| household_number(&person).map(str::to_owned));
         let words = member.to_head.words();
         members.push(HouseholdMember {
             pin: found_by(view, &person)?,
@@ -325,6 +328,7 @@ fn shown(
     let made_by = view.version_at(person, version)?;
     Ok(HouseholdNow {
         household_id: household.household.get(),
+        number: number.unwrap_or_default(),
         members,
         provenance: made_by.map(|made_by| provenance_to_wire(&made_by.provenance)),
     })

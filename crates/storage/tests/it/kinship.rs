@@ -247,6 +247,7 @@ impl Town {
                 Command::RegisterHousehold(Box::new(RegisterHousehold {
                     pin,
                     place,
+                    number: None,
                     members: Vec::new(),
                     date,
                     consented: true,

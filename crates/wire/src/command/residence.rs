@@ -20,6 +20,7 @@ pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command
     let pin = gather.value("pin", Pin::parse(&register.pin));
     let place = gather.maybe("place", register.place.as_ref(), read_place);
     let date = gather.required("date", register.date.as_ref(), read_date);
+    let number = gather.optional("number", &register.number, Text::new);
     if register.members.len() > OTHERS_MAX {
         let count = register.members.len();
         gather.add("members", reasons::OTHERS_MAX.with(&[&count, &OTHERS_MAX]));
@@ -34,6 +35,7 @@ pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command
             pin: pin?,
             place,
             members,
+            number,
             date: date?,
             consented: register.consented,
         })))
@@ -208,6 +210,7 @@ pub(super) fn household_to_wire(register: &RegisterHousehold) -> Kind {
             .as_ref()
             .map(|place| place_to_wire(place).unwrap_or_default()),
         members: register.members.iter().map(member).collect(),
+        number: register.number.as_ref().map_or("", Text::as_str).to_owned(),
         date: Some(date_to_wire(register.date)),
         consented: register.consented,
     }))

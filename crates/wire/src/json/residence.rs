@@ -80,6 +80,9 @@ struct ShortStay {
 #[derive(Debug, Serialize, JsonSchema)]
 struct Together {
     household_id: u64,
+    /// Absent if the household has no number.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    number: String,
     members: Vec<Member>,
     #[serde(skip_serializing_if = "Option::is_none")]
     provenance: Option<Provenance>,
@@ -190,6 +193,7 @@ impl Together {
         });
         Self {
             household_id: household.household_id,
+            number: household.number.clone(),
             members: members.collect(),
             provenance: household.provenance.as_ref().map(Provenance::of),
         }

@@ -29,6 +29,7 @@ pub fn encode_household(version: &HouseholdVersion) -> Vec<u8> {
     let (person, made) = version.made_by;
     StoredHousehold {
         place: place_to_wire(&version.place),
+        number: version.number.as_ref().map_or("", Text::as_str).to_owned(),
         members: version.members.iter().map(member).collect(),
         person_id: person.get(),
         former_head: version.former_head.map_or(0, PersonId::get),
@@ -50,6 +51,7 @@ pub fn decode_household(
     decode("household", bytes, |stored: StoredHousehold| {
         let mut gather = Gather::default();
         let place = read_place_or_none(&mut gather, "place", stored.place.as_ref());
+        let number = gather.optional("number", &stored.number, Text::new);
         let read = stored.members.iter().map(read_member);
         let members = read.filter_map(|member| gather.nested("members", member));
         let members = members.collect();
@@ -57,6 +59,7 @@ pub fn decode_household(
             household,
             version,
             place,
+            number,
             members,
             former_head: Some(PersonId(stored.former_head)).filter(|it| it.get() > 0),
             made_by: (PersonId(stored.person_id), VersionNumber(stored.version)),

@@ -113,6 +113,7 @@ fn stay_rows(rows: &mut Rows<'_>, label: &str, stay: Option<&v1::Stay>) {
 fn household_rows(rows: &mut Rows<'_>, residence: &v1::PersonResidence) {
     if let Some(household) = &residence.household {
         rows.row("household", &household.household_id.to_string());
+        rows.row("household number", &household.number);
         for member in &household.members {
             let relation = match member.relation_text.as_str() {
                 "" => word(member.relation().as_str_name(), "RELATION_").replace('_', " "),

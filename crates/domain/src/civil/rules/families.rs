@@ -16,6 +16,7 @@ mod marriages;
 mod members;
 mod nationality;
 mod neighbours;
+mod numbers;
 mod origin;
 mod parents;
 mod relations;
@@ -25,6 +26,7 @@ pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
 pub(crate) use nationality::lacks_nationality;
 pub(crate) use neighbours::neighbours;
+pub(crate) use numbers::is_member;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -99,6 +101,7 @@ pub(crate) fn restore(
     let mut change = Change::default();
     let family = Family::new(work, &mut change);
     match repair {
+        Repair::HouseholdNumberKept => family.follow_stored_number(person)?,
         Repair::LimitLifted => family.follow_lifted_limits(person)?,
         Repair::FamilyRechecked => family.follow_assumptions(person)?,
         _ => family.follow_repair(person, repair)?,

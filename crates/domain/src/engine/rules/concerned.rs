@@ -94,6 +94,7 @@ fn breaks(
             | Rule::InVietNam
             | Rule::HouseholdSize
             | Rule::EverybodyNamed
+            | Rule::NumberIsFree
             | Rule::ResidenceConsent
             | Rule::StayLength
             | Rule::NoticeLength,

@@ -82,6 +82,9 @@ impl Writes {
                 before.map(|task| (task, person)),
                 tasks(&version).map(|task| (task, person)),
             );
+        } else if is_listed && before.is_some_and(|it| it.household() != version.household()) {
+            // A household without a number is listed under its id.
+            self.follow_domicile(Census::of(features, version.person), before, &version);
         }
         self.made.push(Made {
             event,
@@ -227,6 +230,9 @@ impl Writes {
             }
             if Feature::StreetTerms.indexes(work.features, after.person) {
                 indexer.add_street(before, after)?;
+            }
+            if Feature::HouseholdNumbers.indexes(work.features, after.person) {
+                indexer.add_registered(before, after)?;
             }
             indexer.add_update(after)?;
         }

@@ -122,7 +122,7 @@ pub enum Mutation {
         /// The person.
         person: PersonId,
     },
-    /// Adds a version of a household; it is the newest.
+    /// Adds a version of a household; it is the newest. A migration may replace the newest instead.
     PutHousehold(Box<HouseholdVersion>),
     /// Adds a version of a short stay; it is the newest.
     PutShortStay(Box<ShortStay>),

@@ -51,6 +51,7 @@ pub(super) fn add_streets(
         let versions = history(view, person)?;
         for (at, version) in versions.iter().enumerate() {
             indexer.add_street(versions.get(at + 1), version)?;
+            indexer.add_registered(versions.get(at + 1), version)?;
         }
     }
     Ok(indexer.finish().collect())

@@ -32,6 +32,8 @@ coded! {
         LimitLifted = 9 "limit_lifted",
         /// A relation to the head, a marital status or a link follows what the records rule out.
         FamilyRechecked = 10 "family_rechecked",
+        /// A member is listed under the household's number, which a move may have dropped.
+        HouseholdNumberKept = 20 "household_number_kept",
     }
 }
 
@@ -51,6 +53,7 @@ impl Repair {
             Self::FamilyDerived => Feature::DerivedFamily,
             Self::NationalityRestored => Feature::RelativeNationality,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
+            Self::HouseholdNumberKept => Feature::HouseholdNumbers,
             Self::LimitLifted => Feature::CandidateLimits,
             Self::FamilyRechecked => Feature::CheckedRelations,
         };
@@ -68,6 +71,7 @@ impl Repair {
             Self::FamilyDerived => "derived the family from the entered facts",
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
+            Self::HouseholdNumberKept => "listed the member under the number of the household",
             Self::LimitLifted => "derived the family again after a limit was lifted",
             Self::FamilyRechecked => "checked the family against the records of its members",
         }

@@ -2,13 +2,44 @@
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
+use crate::civil::entered::household_number;
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::engine::state::view::ViewFault;
+use crate::engine::state::view::{View, ViewFault};
 use crate::person::version::PersonVersion;
 use crate::residence::household::{HouseholdVersion, Member, RelationToHead};
+use crate::residence::number::HouseholdNumber;
 use crate::values::codes::Relation;
 use crate::values::ids::{HouseholdId, PersonId, VersionNumber};
 use crate::values::places::Place;
+use crate::values::text::Text;
+
+/// The newest version of a household, with the number that a running migration has yet to store.
+pub(crate) fn stored(work: &Work<'_>, id: HouseholdId) -> Result<HouseholdVersion, ViewFault> {
+    let mut household = work.household(id)?;
+    let gate = Feature::HouseholdNumbers;
+    let is_migrating = work.has(gate) && work.features.level < gate.level();
+    if is_migrating && household.number.is_none() {
+        household.number = listed_number(work.view, &household)?;
+    }
+    Ok(household)
+}
+
+/// The number under which the head is listed, or else another member. The living come first.
+pub(crate) fn listed_number(
+    view: &dyn View,
+    household: &HouseholdVersion,
+) -> Result<Option<HouseholdNumber>, ViewFault> {
+    let mut members = Vec::from_iter(&household.members);
+    members.sort_by_key(|it| (it.gone, it.to_head != RelationToHead::HEAD));
+    for member in members {
+        let record = view.version(member.person)?;
+        if let Some(number) = record.as_ref().and_then(household_number) {
+            return Ok(Text::new(number).ok());
+        }
+    }
+    Ok(None)
+}
 
 /// Households as they were, if they were there, and as they are to be.
 #[derive(Default)]
@@ -25,6 +56,7 @@ impl Households {
             household,
             version: VersionNumber(1),
             place,
+            number: None,
             members: Vec::new(),
             former_head: None,
             // Set by `changed`.
@@ -45,7 +77,7 @@ impl Households {
         let at = match known.position(|(_, after)| after.household == household) {
             Some(at) => at,
             None => {
-                let before = work.household(household)?;
+                let before = stored(work, household)?;
                 let after = HouseholdVersion {
                     version: VersionNumber(before.version.0.saturating_add(1)),
                     time: work.time,
@@ -98,7 +130,8 @@ impl Households {
         Ok(())
     }
 
-    /// Adds a person to the household that their record names.
+    /// Adds a person to the household that their record names. One without a number takes that of
+    /// their form.
     pub(crate) fn enter(
         &mut self,
         work: &Work<'_>,
@@ -106,7 +139,12 @@ impl Households {
         to_head: RelationToHead,
     ) -> Result<(), ViewFault> {
         if let Some(household) = person.household() {
-            self.of(work, household)?.members.push(Member {
+            let household = self.of(work, household)?;
+            if household.number.is_none() && work.has(Feature::HouseholdNumbers) {
+                let stated = person.data.household.as_ref();
+                household.number = stated.and_then(|it| it.number()).cloned();
+            }
+            household.members.push(Member {
                 person: person.person,
                 to_head,
                 gone: person.is_gone(),
@@ -212,7 +250,9 @@ impl Households {
                 .members
                 .iter()
                 .filter(|it| it.gone || Some(it.person) != newcomer);
-            if others.ne(earlier.clone()) || before.iter().any(|it| it.place != after.place) {
+            let differs =
+                |it: &HouseholdVersion| it.place != after.place || it.number != after.number;
+            if others.ne(earlier.clone()) || before.iter().any(differs) {
                 let has_left =
                     |person: &PersonId| after.members.iter().all(|it| it.person != *person);
                 all.push((
@@ -237,7 +277,9 @@ impl Households {
     ) -> Vec<(Option<HouseholdVersion>, HouseholdVersion)> {
         self.changed.retain(|(before, after)| {
             let same = |before: &HouseholdVersion| {
-                before.members == after.members && before.place == after.place
+                before.members == after.members
+                    && before.place == after.place
+                    && before.number == after.number
             };
             !before.as_ref().is_some_and(same)
         });

@@ -3,5 +3,6 @@
 pub(crate) mod households;
 pub(crate) mod moves;
 pub(crate) mod notice;
+pub(crate) mod numbers;
 pub(crate) mod permanent;
 pub(crate) mod stay;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::households::Households;
+use super::numbers;
 use crate::CommandName;
 use crate::civil::link::{Link, RelationshipRole};
 use crate::engine::command::rejection::Rejection;
@@ -90,6 +91,8 @@ fn settle(
         .iter()
         .all(|person| is_livable(work.units, place, person));
     held.to(Rule::InVietNam, livable);
+    let is_free = numbers::is_free(work, command.number.as_ref(), persons, place)?;
+    held.to(Rule::NumberIsFree, is_free);
     if !command.consented {
         let asked = parts_a_household(work, persons)? || has_child_alone(work, persons, day)?;
         held.to(Rule::ResidenceConsent, !asked);
@@ -112,7 +115,12 @@ fn settle(
         enter(work.units, &mut other, household, place, command.date);
         others.push(other);
     }
-    households.of(work, household)?.members = members(command, persons);
+    let founded = households.of(work, household)?;
+    founded.members = members(command, persons);
+    founded.number = command
+        .number
+        .clone()
+        .or(numbers::kept(work, persons, place)?);
     let event = EventKind::ResidenceRegistered;
     let mut change = Change::new(Vec::new(), persons.first(), head, event);
     for (before, after) in persons.iter().skip(1).zip(others) {
@@ -149,6 +157,8 @@ fn change_head(work: &Work<'_>, command: &RegisterHousehold, persons: &[PersonVe
     if all {
         everybody(&mut held, persons, work.today());
         head_is_of_age(&mut held, persons);
+        let is_free = numbers::is_free(work, command.number.as_ref(), persons, &before.place)?;
+        held.to(Rule::NumberIsFree, is_free);
         if work.has(Feature::Timeline) {
             let earlier = before
                 .last_head()
@@ -170,6 +180,9 @@ fn change_head(work: &Work<'_>, command: &RegisterHousehold, persons: &[PersonVe
     }
     let version = work.successor(head);
     let mut households = Households::default();
+    if let Some(number) = &command.number {
+        households.of(work, household)?.number = Some(number.clone());
+    }
     let named = members(command, persons);
     // Everybody keeps the place in the list.
     for member in &mut households.of(work, household)?.members {

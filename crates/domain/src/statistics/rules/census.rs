@@ -4,11 +4,15 @@ use std::collections::BTreeSet;
 
 use super::movements;
 use crate::cards::Card;
+use crate::civil::entered::household_number;
 use crate::engine::gates::Feature;
 use crate::indexes::Measure;
 use crate::legacy::level_2::counts;
 use crate::statistics::{Cell, Fact};
-use crate::{Domicile, FeatureLevel, Features, Locality, PersonId, PersonVersion, View, ViewFault};
+use crate::{
+    Domicile, FeatureLevel, Features, HouseholdKey, Locality, PersonId, PersonVersion, View,
+    ViewFault,
+};
 
 /// The counting rules of a feature level. Apply, the migrations and `banyan verify` share them.
 #[derive(Debug, Clone, Copy)]
@@ -38,7 +42,16 @@ impl Census {
     #[must_use]
     pub fn domicile(self, version: &PersonVersion) -> Option<Domicile> {
         let locality = self.locality(version);
-        version.domicile().map(|it| Domicile { locality, ..it })
+        let mut household = version.domicile()?.household;
+        if self.has(Feature::HouseholdNumbers) {
+            let numbered = household_number(version).map(HouseholdKey::of_number);
+            let unnumbered = version.household().map(HouseholdKey::of_unnumbered);
+            household = numbered.or(unnumbered).unwrap_or_default();
+        }
+        Some(Domicile {
+            locality,
+            household,
+        })
     }
 
     /// Where the record's quality is counted, and under which measures.

@@ -4,7 +4,7 @@ use banyan_domain::CommandName::{self, *};
 use banyan_domain::RelationshipRole::{self, Child, ClosedRecord, MayBeSame, Parent, Spouse};
 use banyan_domain::cards::CardState;
 use banyan_domain::residence::moves::{MoveState, MoveView as _};
-use banyan_domain::{CalendarDate, MemoryView, PersonVersion, Pin, Sex};
+use banyan_domain::{CalendarDate, FeatureLevel, MemoryView, PersonVersion, Pin, Sex};
 
 use super::town::{BIRTHPLACE, Town, WARDS, kin, links};
 use crate::told::told_place;
@@ -736,13 +736,19 @@ impl Events {
         } else {
             format!("; members: {members}")
         };
+        // This draws nothing, so that each seed keeps its events.
+        let number = if town.level == FeatureLevel::LATEST && self.days.is_multiple_of(3) {
+            format!("; number: H{}/{}", person.person, self.days)
+        } else {
+            String::new()
+        };
         let words = match name {
-            RegisterHousehold => format!("on: {date}; place: {place}{listed}"),
-            ChangeHead => format!("on: {date}{listed}"),
+            RegisterHousehold => format!("on: {date}; place: {place}{listed}{number}"),
+            ChangeHead => format!("on: {date}{listed}{number}"),
             RequestMove => {
                 let (ward, all) = (place.split('/').nth(2)?, format!("{whose} HEAD, {members}"));
                 format!(
-                    "on: {date}; place: {place}; members: {}; as: registrar {ward}",
+                    "on: {date}; place: {place}; members: {}{number}; as: registrar {ward}",
                     all.trim_end_matches(", ")
                 )
             }

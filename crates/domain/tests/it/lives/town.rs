@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardView as _};
 use banyan_domain::{
-    DeathKind, HouseholdId, HouseholdVersion, Link, MemoryView, PersonId, PersonVersion, Pin,
-    Place, RelationshipRole, Task, TaskKind, View as _, WardCode,
+    DeathKind, FeatureLevel, HouseholdId, HouseholdVersion, Link, MemoryView, PersonId,
+    PersonVersion, Pin, Place, RelationshipRole, Task, TaskKind, View as _, WardCode,
 };
 
 /// The wards in which people live. A reform merges the second into the first.
@@ -27,6 +27,7 @@ pub(crate) struct Town {
     pub(crate) cards: Vec<Card>,
     pub(crate) tasks: BTreeSet<(Task, PersonId)>,
     pub(crate) wards_merged: bool,
+    pub(crate) level: FeatureLevel,
     /// The records that have ever named a spouse without a PIN.
     pub(crate) married_unlinked: BTreeSet<PersonId>,
     /// The present and former names of each record.
@@ -48,6 +49,7 @@ impl Town {
                 .collect(),
             tasks: view.tasks().clone(),
             wards_merged: changes.any(|it| it.heir_of.len() > 1),
+            level: view.features().unwrap().level,
             pins: self.pins.clone(),
             names: self.names.clone(),
             married_unlinked: self.married_unlinked.clone(),

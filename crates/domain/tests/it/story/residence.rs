@@ -3,7 +3,7 @@
 use banyan_domain::residence::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, CommandName, EndResidence, EndStay, JoinHousehold, NewMember,
-    NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding, StayId,
+    NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding, StayId, Text,
 };
 
 use super::Registry;
@@ -29,6 +29,7 @@ impl Registry {
     pub(super) fn request_move(&self, given: &Given<'_>) -> Command {
         let to = given.get("place").map(place).unwrap_or_default();
         Command::RequestMove(Box::new(RequestMove {
+            number: given.get("number").map(|it| Text::new(it).unwrap()),
             members: self.members(given),
             destination: match (given.get("with"), given.get("until")) {
                 (Some(host), _) => Destination::HouseholdOf(self.numbered(host)),
@@ -107,6 +108,7 @@ impl Registry {
             _ => Command::RegisterHousehold(Box::new(RegisterHousehold {
                 pin,
                 place: given.get("place").map(place),
+                number: given.get("number").map(|it| Text::new(it).unwrap()),
                 members: self.members(given),
                 date: day(given),
                 consented,

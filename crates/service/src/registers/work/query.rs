@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::civil::household_number;
 use banyan_domain::law::policy::{Action, Denial, Resource, decide};
+use banyan_domain::residence::number::{canonical, household_id};
 use banyan_domain::values::FaultReason;
 use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, fold};
 use banyan_wire::cards::given;
@@ -26,6 +28,8 @@ pub(super) struct Query {
     pub(super) after: Option<Cursor>,
     pub(super) limit: usize,
     folded: String,
+    /// The search, read as a household number.
+    number: String,
     mobile: Option<MobileNumber>,
 }
 
@@ -62,6 +66,7 @@ impl Query {
             after: given(&*request.cursor).and_then(|it| faults.take("cursor", cursor(it))),
             limit: faults.limit("limit", request.limit, 25, 100),
             folded: fold(&search),
+            number: canonical(&search),
             mobile: MobileNumber::parse(&search).ok(),
             search,
         }
@@ -89,10 +94,11 @@ impl Query {
         let is = |text: &str| !wanted.is_empty() && fold(text) == wanted;
         let has = |text: &str| !wanted.is_empty() && fold(text).contains(wanted);
         let at_home = || {
-            let household = data.household.as_ref().and_then(|it| it.number());
+            let household = person.residence.and_then(|it| it.household());
             let street = &data.permanent_residence.detail;
             self.mobile.is_some() && self.mobile == data.contact.mobile
-                || household.is_some_and(|it| is(it.as_str()))
+                || household_number(person).is_some_and(|it| canonical(it) == self.number)
+                || household.is_some() && household == household_id(&self.search)
                 || !is_digits(wanted) && street.iter().any(|it| has(it.as_str()))
         };
         has(&data.name.full())

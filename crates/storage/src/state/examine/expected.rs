@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::engine::Feature;
-use banyan_domain::indexes::{Term, document_key, row_terms, search_entries, street_term};
+use banyan_domain::indexes::{
+    Term, document_key, registered_term, row_terms, search_entries, street_term,
+};
 use banyan_domain::person::all_data;
 use banyan_domain::statistics::Census;
 use banyan_domain::{
@@ -109,6 +111,15 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     }
     if level >= Feature::StreetTerms.level() {
         terms.extend(whole.earlier.iter().chain([newest]).filter_map(street_term));
+    }
+    if level >= Feature::HouseholdNumbers.level() {
+        terms.extend(
+            whole
+                .earlier
+                .iter()
+                .chain([newest])
+                .filter_map(registered_term),
+        );
     }
     let versions = whole.earlier.iter().chain([newest]);
     terms.extend(versions.filter_map(|it| Some(Term::of_import(it.entering_update()?.id))));

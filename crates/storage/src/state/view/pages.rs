@@ -1,5 +1,7 @@
 //! Reads of many records, piece by piece: whoever asks says when it has enough.
 
+use std::ops::RangeInclusive;
+
 use banyan_domain::indexes::Term;
 use banyan_domain::person::Past;
 use banyan_domain::{
@@ -287,6 +289,65 @@ impl ReadView {
             iterator.status().map_err(|error| unread(&error))?;
         }
         Ok(())
+    }
+
+    /// Like [`Self::visit_residents`], for the places that make up one ward. Persons under `keys`
+    /// come by key, then by place and id, beginning at the entry `from`.
+    ///
+    /// # Errors
+    /// [`ViewFault`]; an index entry without a person is one.
+    pub fn visit_ward(
+        &self,
+        places: &[Locality],
+        keys: &RangeInclusive<HouseholdKey>,
+        from: Option<(Domicile, PersonId)>,
+        mut visit: impl FnMut((Domicile, PersonId), PersonVersion) -> bool,
+    ) -> Result<(), ViewFault> {
+        let reader = self.reader();
+        let mut iterators = Vec::with_capacity(places.len());
+        for &locality in places {
+            let key = |household, person| {
+                schema::domicile_key(
+                    &Domicile {
+                        locality,
+                        household,
+                    },
+                    PersonId(person),
+                )
+            };
+            let first = match from.filter(|(from, _)| from.household >= *keys.start()) {
+                None => key(*keys.start(), 0),
+                Some((from, _)) if locality < from.locality => key(from.household, u64::MAX),
+                Some((from, _)) if locality > from.locality => key(from.household, 0),
+                Some((from, person)) => key(from.household, person.get()),
+            };
+            let mut options = ReadOptions::default();
+            options.set_iterate_upper_bound(key(*keys.end(), u64::MAX));
+            options.fill_cache(false);
+            let mut iterator = reader.snapshot.raw_iterator_cf_opt(reader.indexes, options);
+            iterator.seek(first);
+            iterators.push(iterator);
+        }
+        let mut newest = Newest::of(reader, false);
+        loop {
+            let mut entries = Vec::with_capacity(iterators.len());
+            for (at, iterator) in iterators.iter().enumerate() {
+                iterator.status().map_err(|error| unread(&error))?;
+                if let Some((key, value)) = iterator.item() {
+                    let (domicile, person) = schema::parse_domicile_key(key)
+                        .ok_or_else(|| fault("a DOMICILE key does not parse"))?;
+                    open(key, value)?;
+                    entries.push((domicile.household, domicile, person, at));
+                }
+            }
+            let Some((_, domicile, person, at)) = entries.into_iter().min() else {
+                return Ok(());
+            };
+            if !visit((domicile, person), newest.version(person)?) {
+                return Ok(());
+            }
+            iterators[at].next();
+        }
     }
 }
 

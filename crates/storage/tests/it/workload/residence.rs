@@ -38,6 +38,7 @@ impl Workload {
             0..3 => Command::RegisterHousehold(Box::new(RegisterHousehold {
                 pin,
                 place: Some(self.residence()),
+                number: None,
                 members: vec![NewMember {
                     pin: other,
                     to_head,
@@ -48,6 +49,7 @@ impl Workload {
             3 => Command::RegisterHousehold(Box::new(RegisterHousehold {
                 pin,
                 place: None,
+                number: None,
                 members: Vec::new(),
                 date,
                 consented: true,

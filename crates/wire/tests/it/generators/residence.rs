@@ -1,10 +1,11 @@
 //! Households, residences and the commands about them.
 
 use banyan_domain::residence::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
+use banyan_domain::residence::number::HouseholdNumber;
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, HouseholdId, HouseholdVersion,
     JoinHousehold, Member, NewMember, NotifyStay, PersonId, RegisterHousehold, RegisterStay,
-    Relation, RelationToHead, Residence, ResidenceEnding, ShortStay, StayId, Timestamp,
+    Relation, RelationToHead, Residence, ResidenceEnding, ShortStay, StayId, Text, Timestamp,
     VersionNumber,
 };
 use proptest::collection::vec;
@@ -55,6 +56,10 @@ pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
         .boxed()
 }
 
+fn number(is_given: bool) -> Option<HouseholdNumber> {
+    Text::new("H06").ok().filter(|_| is_given)
+}
+
 pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
     let to_head = prop_oneof![to_head(), Just(RelationToHead::HEAD)];
     let member = (any::<u64>(), to_head, any::<[bool; 2]>());
@@ -62,6 +67,7 @@ pub(crate) fn household_version() -> BoxedStrategy<HouseholdVersion> {
     (numbers, place(), vec(member, 0..5), any::<i64>())
         .prop_map(|(numbers, place, members, time)| HouseholdVersion {
             former_head: Some(PersonId(3)),
+            number: number(time % 2 == 0),
             household: HouseholdId(numbers.0),
             version: VersionNumber(numbers.1),
             place,
@@ -120,6 +126,7 @@ fn move_step() -> BoxedStrategy<Command> {
                 },
             });
         Command::RequestMove(Box::new(RequestMove {
+            number: number(kind == 0),
             members: members.collect(),
             destination,
             date,
@@ -140,6 +147,7 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
                     pin,
                     place,
                     members,
+                    number: number(consented),
                     date,
                     consented,
                 }))

@@ -45,6 +45,7 @@ impl Family<'_> {
         }
         self.enter_confirmed(&asked)?;
         (0..self.given).try_for_each(|at| self.queue_affected(at))?;
+        (0..self.given).try_for_each(|at| self.follow_heads_number(at, &asked))?;
         let derived = self.derive()?;
         self.mark_assumed();
         if let Some(field) = self.overruled(&asked)? {
@@ -288,7 +289,7 @@ impl Family<'_> {
         Ok(derived)
     }
 
-    fn close(&mut self, at: At, derived: Option<Arc<PersonData>>) {
+    pub(super) fn close(&mut self, at: At, derived: Option<Arc<PersonData>>) {
         // A merge, a parting and a reversal have set the marks of the records that they opened.
         let is_kept = at == 0
             && matches!(

@@ -9,6 +9,7 @@ use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::civil::entered::{Listed, household_number};
 use crate::engine::gates::Feature;
+use crate::residence::number::HouseholdNumber;
 use crate::values::address::streets_agree;
 use crate::{
     Command, DuplicateStep, EventKind, FindingCode, Household, HouseholdId, HouseholdVersion,
@@ -544,7 +545,7 @@ impl Family<'_> {
         self.queue_members(id, |_| true)
     }
 
-    /// Replaces the head and the relation on a member's form with those that an office named.
+    /// Replaces the head, relation and number on a member's form with those that an office named.
     fn restate(&mut self, at: At) -> Result<(), ViewFault> {
         let Some((id, to_head)) = self.member(at)?.map(|it| (it.0, it.1.entered().clone())) else {
             return Ok(());
@@ -562,8 +563,12 @@ impl Family<'_> {
             Some(head) => Some(self.present(stated.head(), head)?).filter(|_| head != at),
             None => stated.head().cloned(),
         };
+        let given = match &self.work.envelope.command {
+            Command::RegisterHousehold(it) => it.number.as_ref(),
+            _ => None,
+        };
         if let Some(restated) =
-            to_head.in_household(stated.number(), named, stated.members().to_vec())
+            to_head.in_household(given.or(stated.number()), named, stated.members().to_vec())
         {
             let after = self.after_mut(at);
             after.entered_mut().is_list_read = true;
@@ -665,21 +670,10 @@ impl Family<'_> {
             }
         }
 
-        let first = self
-            .household(id)?
-            .members
-            .iter()
-            .find(|it| it.from_form)
-            .map(|it| it.person);
-        let first = first.map(|it| self.stage(it)).transpose()?;
-        let mut sources = head.into_iter().chain(first).chain([at]);
-        let number =
-            sources.find_map(|it| self.after(it).data.household.as_ref()?.number().cloned());
-        // The number outlasts the members whose forms gave it.
-        let mut others = head.into_iter().chain([at]).filter(|_| first.is_none());
-        let number = number.or_else(|| {
-            others.find_map(|it| self.after(it).entered.as_ref()?.household_number.clone())
-        });
+        let number = match self.shows_stored_number(at, id)? {
+            true => self.household(id)?.number.clone(),
+            false => self.number_from_forms(at, head, id)?,
+        };
         let stated = data.household.as_ref();
         let household = match head.filter(|_| stated.is_some()) {
             Some(head) => {
@@ -692,6 +686,30 @@ impl Family<'_> {
         self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
         show!(data.household = household);
         Ok(())
+    }
+
+    /// The number that a member shows below feature level 5, where no household stores one.
+    fn number_from_forms(
+        &mut self,
+        at: At,
+        head: Option<At>,
+        id: HouseholdId,
+    ) -> Result<Option<HouseholdNumber>, ViewFault> {
+        let first = self
+            .household(id)?
+            .members
+            .iter()
+            .find(|it| it.from_form)
+            .map(|it| it.person);
+        let first = first.map(|it| self.stage(it)).transpose()?;
+        let mut sources = head.into_iter().chain(first).chain([at]);
+        let number =
+            sources.find_map(|it| self.after(it).data.household.as_ref()?.number().cloned());
+        // The number outlasts the members whose forms gave it.
+        let mut others = head.into_iter().chain([at]).filter(|_| first.is_none());
+        Ok(number.or_else(|| {
+            others.find_map(|it| self.after(it).entered.as_ref()?.household_number.clone())
+        }))
     }
 
     /// Names the parted person, not the kept one, in the household of a member who has died.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::event::{Event, HouseholdPast, Party, standing};
 use super::links::Pair;
 use super::{Stop, amend, fields, separate};
+use crate::civil::entered::household_number;
 use crate::civil::rules::{death, families, link};
 use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::Reads;
@@ -19,13 +20,14 @@ use crate::mistakes::rules::duplicate;
 use crate::mistakes::rules::merged_links::moved_by_closing;
 use crate::person::rules::correction;
 use crate::person::timeline::Item;
+use crate::residence::number::HouseholdNumber;
 use crate::residence::rules::{permanent, stay};
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    EndStay, EntryRef, Envelope, Finding, FindingCode, HouseholdId, JoinHousehold, Mutation,
-    NewMember, OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
-    RegisterHousehold, Rejection, RelationshipRole, RevertEvent, RevertRule, RevertStep,
-    VersionNumber, ViewFault,
+    EndStay, EntryRef, Envelope, Finding, FindingCode, HouseholdId, HouseholdVersion,
+    JoinHousehold, Mutation, NewMember, OverlayView, PersonField, PersonId, PersonRef,
+    PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection, RelationshipRole, RevertEvent,
+    RevertRule, RevertStep, VersionNumber, ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
@@ -421,6 +423,7 @@ fn command_of(
                             pin: head.pin,
                             place: Some(household.place.clone()),
                             members: others.to_vec(),
+                            number: given_number(&household, party),
                             date,
                             consented: true,
                         })))
@@ -460,6 +463,12 @@ fn correction_of(
     }))
 }
 
+/// Returns the number that an event gave a household, unless the person had it before.
+fn given_number(household: &HouseholdVersion, party: &Party) -> Option<HouseholdNumber> {
+    let number = household.number.clone();
+    number.filter(|it| household_number(&party.before) != Some(it.as_str()))
+}
+
 /// Returns the command that makes a person the head, with the relations that the event entered.
 fn appointment(
     work: &Work<'_>,
@@ -491,6 +500,7 @@ fn appointment(
     Ok(Command::RegisterHousehold(Box::new(RegisterHousehold {
         pin,
         place: None,
+        number: given_number(&household, head),
         members,
         date,
         consented: true,

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use super::event::{Event, HouseholdPast, Party, standing};
 use super::{Stop, blocked_by};
+use crate::civil::entered::household_number;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
@@ -16,7 +18,8 @@ use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, EventKind, HouseholdId, HouseholdVersion, Member, PersonField as Field,
-    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule,
+    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule, Text,
+    VersionNumber,
 };
 
 fn refused(rule: Rule) -> Stop {
@@ -146,6 +149,10 @@ pub(super) fn reseat(
     if now.living().count() >= HOUSEHOLD_MEMBERS_MAX {
         return Err(refused(Rule::HouseholdSize));
     }
+    if now.members.is_empty() && now.number.is_none() && work.has(Feature::HouseholdNumbers) {
+        // No migration reaches a household that everybody has left.
+        now.number = household_number(&party.before).and_then(|it| Text::new(it).ok());
+    }
     let mut seat = Member {
         gone: next.is_gone(),
         ..then.members[at].clone()
@@ -220,9 +227,17 @@ pub(super) fn revert_head(work: &Work<'_>, mut event: Event) -> Result<Change, S
     let made = &event.subject().made;
     let id = made.household().ok_or(RevertRule::NoEvent)?;
     let past = HouseholdPast::read(work, id, made)?;
+    // Versions of a household from below level 5 have no number, but its members' records do.
+    let earlier = VersionNumber(made.version.get().saturating_sub(1));
+    let earlier = work.version_at(made.person, earlier)?;
+    let appointed = work.version_at(made.person, made.version)?;
     if let (Some(before), Some(after)) = (&past.before, &past.made) {
         check_household(work, id, &past)?;
         let now = event.households.of(work, id)?;
+        let number = now.number.as_ref().map(Text::as_str);
+        if work.has(Feature::HouseholdNumbers) && number == household_number(&appointed) {
+            now.number = household_number(&earlier).and_then(|it| Text::new(it).ok());
+        }
         // A member who has left since took the new relation along.
         for member in &after.members {
             let lacks =

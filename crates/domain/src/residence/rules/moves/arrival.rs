@@ -5,7 +5,7 @@ use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::law::{Held, Rule};
 use crate::residence::moves::{Destination, Move, MoveRule, MoverState};
-use crate::residence::rules::{permanent, stay};
+use crate::residence::rules::{numbers, permanent, stay};
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{CalendarDate, EventKind, Member, PersonVersion, RegisterStay, Rejection, ViewFault};
 
@@ -91,6 +91,9 @@ fn broken(
         permanent::head_is_of_age(&mut held, persons);
         let is_livable = |it| permanent::is_livable(work.units, &request.place, it);
         held.to(Rule::InVietNam, persons.iter().all(is_livable));
+        let given = request.request.number.as_ref();
+        let is_free = numbers::is_free(work, given, persons, &request.place)?;
+        held.to(Rule::NumberIsFree, is_free);
     } else {
         held.to(Rule::HeadIsThere, request.joins.is_some());
     }
@@ -119,7 +122,15 @@ fn settle(work: &Work<'_>, request: &Move, persons: &[PersonVersion]) -> Result<
     let (mut change, place, command) = (Change::default(), &request.place, &request.request);
     let household = match request.joins {
         Some((household, _)) => household,
-        None => change.households.found(work, place.clone()),
+        None => {
+            let founded = change.households.found(work, place.clone());
+            let number = command
+                .number
+                .clone()
+                .or(numbers::kept(work, persons, place)?);
+            change.households.of(work, founded)?.number = number;
+            founded
+        }
     };
     for (person, member) in persons.iter().zip(&command.members) {
         let mut version = work.successor(person);

@@ -1,0 +1,125 @@
+//! A household's number: its spellings, and what moves, heads, corrections and upgrades do to it.
+
+use banyan_domain::civil::household_number;
+use banyan_domain::legacy::{Repair, has_drifted};
+use banyan_domain::residence::number::canonical;
+use banyan_domain::{FeatureLevel, HouseholdId, HouseholdKey};
+
+use crate::lives::Events;
+use crate::story::Registry;
+use crate::upgrade_law;
+
+#[test]
+fn spellings_of_a_number_agree() {
+    for (written, meant) in [
+        ("101.0", "101"),
+        ("'0101", "101"),
+        ("h06", "H6"),
+        ("HK - 007", "HK7"),
+        ("00", "0"),
+        ("100", "100"),
+        ("01/12", "1-12"),
+        ("11.2", "11-2"),
+        ("#12", "#12"),
+    ] {
+        assert_eq!(canonical(written), meant, "{written}");
+    }
+    let keys = ["2", "10", "401234567", "H9", "h10"].map(HouseholdKey::of_number);
+    assert!(keys.is_sorted() && keys[4] < HouseholdKey::of_unnumbered(HouseholdId(1)));
+}
+
+#[test]
+fn any_text_has_one_meaning_and_different_integers_stay_apart() {
+    let signs = Vec::from_iter("0012789hHkĐộ .,/-#'\u{301}".chars());
+    let mut draws = Events::new(1);
+    for _ in 0..20_000 {
+        let length = draws.below(12);
+        let text = String::from_iter((0..length).map(|_| signs[draws.below(signs.len())]));
+        let meant = canonical(&text);
+        for same in [meant.clone(), text.to_lowercase(), format!(" {text} ")] {
+            assert_eq!(canonical(&same), meant, "{text}");
+            assert!(HouseholdKey::of_number(&same) == HouseholdKey::of_number(&text));
+        }
+        let value = draws.below(1 << 40);
+        assert_eq!(canonical(&format!("0{value}.0")), value.to_string());
+    }
+}
+
+/// Household 11 with a head and an adult child, and household 12 in the same hamlet.
+fn hamlet(level: FeatureLevel) -> Registry {
+    let mut registry = Registry::at(level);
+    for form in [
+        "name: Hồ Văn Bính; sex: MALE; born: 1960; household: 11 HEAD",
+        "name: Hồ Thị Ba; born: 1990; household: 11 CHILD; head: Hồ Văn Bính",
+        "name: Lê Thị Tư; born: 1970; household: 12 HEAD",
+    ] {
+        let line = format!("RegisterPerson; {form}; lives-at: 40/412/16663/Xóm 1");
+        registry.step(&line, "accepted");
+    }
+    registry
+}
+
+const MOVE: &str = "RegisterHousehold; pin: #1; members: #2 CHILD; place: 40/412";
+
+/// The numbers of the head and the child, which `banyan verify` must agree with.
+fn numbers(registry: &Registry) -> [String; 2] {
+    [1, 2].map(|id| {
+        let record = registry.record(id);
+        assert_eq!(has_drifted(&registry.view, &record), Ok(false));
+        household_number(&record).unwrap_or("none").to_owned()
+    })
+}
+
+#[test]
+fn a_number_moves_with_the_whole_household_within_its_ward() {
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    registry.step(&format!("{MOVE}/16663/Xóm 6"), "accepted");
+    assert_eq!(numbers(&registry), ["11", "11"]);
+    registry.step(&format!("{MOVE}/16666/Xóm 6"), "accepted");
+    assert_eq!(numbers(&registry), ["none", "none"]);
+
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    let alone = "RegisterHousehold; pin: #1; place: 40/412/16663/Xóm 6";
+    registry.step(alone, "accepted");
+    assert_eq!(numbers(&registry), ["none", "11"]);
+}
+
+#[test]
+fn a_free_number_can_be_given_and_taken_back() {
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    let head = "ChangeHead; pin: #2; members: #1 PARENT";
+    registry.step(&format!("{head}; number: 12"), "RESIDENCE_REFUSED");
+    registry.step(&format!("{head}; number: H6"), "accepted");
+    assert_eq!(numbers(&registry), ["H6", "H6"]);
+    registry.step("RevertEvent; pin: #2; event: ChangeHead", "accepted");
+    assert_eq!(numbers(&registry), ["11", "11"]);
+
+    registry.step(&format!("{MOVE}/16663/Xóm 6; number: 12"), "accepted");
+    assert_eq!(numbers(&registry), ["12", "12"]);
+    let neighbour = "RegisterHousehold; pin: #3; place: 40/412/16663/Xóm 7; number: 14";
+    registry.step(neighbour, "accepted");
+    let taken = format!("{MOVE}/16663/Xóm 7; number: 014.0");
+    registry.step(&taken, "RESIDENCE_REFUSED");
+}
+
+#[test]
+fn correcting_the_heads_form_renumbers_the_household() {
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    registry.step("CorrectPerson; pin: #1; household: 21 HEAD", "accepted");
+    assert_eq!(numbers(&registry), ["21", "21"]);
+}
+
+#[test]
+fn the_upgrade_restores_a_number_that_moves_within_the_ward_dropped() {
+    for (ward, expected, repaired) in [("16663", "11", Some(&2)), ("16666", "none", None)] {
+        let mut registry = hamlet(FeatureLevel::RELEASE_0_4);
+        registry.step(&format!("{MOVE}/16663/Xóm 6"), "accepted");
+        registry.step(&format!("{MOVE}/{ward}/Xóm 7"), "accepted");
+        assert_eq!(numbers(&registry), ["none", "none"]);
+        let before = registry.view.clone();
+        registry.tell(&[("given", "an upgrade")]);
+        assert_eq!(numbers(&registry), [expected, expected]);
+        let counts = upgrade_law::check(&before, &registry.view).unwrap();
+        assert_eq!(counts.get(&Repair::HouseholdNumberKept), repaired);
+    }
+}
