@@ -34,6 +34,8 @@ coded! {
         FamilyRechecked = 10 "family_rechecked",
         /// A member who waits for a head joins the household, or gets a task.
         WaitingMemberSettled = 12 "waiting_member_settled",
+        /// A member is listed under the household's number, which a move may have dropped.
+        HouseholdNumberKept = 20 "household_number_kept",
     }
 }
 
@@ -53,6 +55,7 @@ impl Repair {
             Self::FamilyDerived => Feature::DerivedFamily,
             Self::NationalityRestored => Feature::RelativeNationality,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
+            Self::HouseholdNumberKept => Feature::HouseholdNumbers,
             Self::LimitLifted => Feature::CandidateLimits,
             Self::WaitingMemberSettled => Feature::WaitingMembers,
             Self::FamilyRechecked => Feature::CheckedRelations,
@@ -71,6 +74,7 @@ impl Repair {
             Self::FamilyDerived => "derived the family from the entered facts",
             Self::NationalityRestored => "restored the nationality of a registered relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
+            Self::HouseholdNumberKept => "listed the member under the number of the household",
             Self::LimitLifted => "derived the family again after a limit was lifted",
             Self::WaitingMemberSettled => "looked again for the head whom a form names",
             Self::FamilyRechecked => "checked the family against the records of its members",
