@@ -208,6 +208,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.v1.SubmitResponse.queued")
         .boxed(".banyan.v1.RegisterPerson.row")
         .boxed(".banyan.v1.Outcome.row")
+        .boxed(".banyan.v1.Effects.visitor")
         .boxed(".banyan.v1.PersonVersion.revision")
         .boxed(".banyan.internal.v1.StoredPerson.revision")
         .boxed(".banyan.v1.QueryPersonRequest.claimed")

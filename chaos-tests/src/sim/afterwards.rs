@@ -181,7 +181,14 @@ fn check_kept(
                     }
                     _ => kept.version >= made.version,
                 });
-                if !kept {
+                let mut visitors_kept = true;
+                if let Command::NotifyStay(told) = &envelope.command {
+                    for (guest, stay) in told.guests.iter().zip(made.stays()) {
+                        let visitor = view.short_stay(banyan_domain::ShortStay::NO_RECORD, stay)?;
+                        visitors_kept &= visitor.is_some() == guest.pin().is_none();
+                    }
+                }
+                if !kept || !visitors_kept {
                     let what = format!("short stay {} is not there, or another one", made.stay);
                     observer.violated(Invariant::AcknowledgedIsKept, what);
                 }

@@ -6,6 +6,7 @@ mod decisions;
 pub(crate) mod duplicates;
 mod events;
 pub(crate) mod family;
+mod guests;
 mod history;
 pub(crate) mod households;
 pub(crate) mod jobs;

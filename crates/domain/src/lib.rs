@@ -77,6 +77,7 @@ pub use person::valid_time::true_on;
 pub use person::version::PersonVersion;
 pub use registers::officer::NameOfficer;
 pub use residence::domicile::{Domicile, HouseholdKey, Locality};
+pub use residence::guest::{Passport, StayGuest};
 pub use residence::household::{
     AbsenceCase, HouseholdVersion, Member, RelationToHead, Residence, ResidenceEnding, Task,
     TaskKind,

@@ -7,7 +7,7 @@ use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
 use banyan_wire::json::outbox::{OutboxItem, OutboxPage, Queued};
-use banyan_wire::json::residence::{Residence, Task};
+use banyan_wire::json::residence::{Residence, ShortStay, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
 use banyan_wire::json::{
@@ -178,6 +178,8 @@ shapes! {
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     ScanPersonsResponse => PersonPage {
+        short_stays: Vec<ShortStay> = each(&it.short_stays, ShortStay::of),
+        visitors: Vec<ShortStay> = each(&it.visitors, ShortStay::of),
         persons: Vec<Person> = each(&it.persons, Person::of),
         tasks: Vec<Task> = each(&it.tasks, Task::of),
         more: bool = !it.cursor.is_empty(),

@@ -13,6 +13,7 @@ mod data;
 pub mod directory;
 mod effects;
 pub mod feed;
+mod guests;
 pub mod identification;
 pub mod imports;
 pub mod moves;

@@ -34,6 +34,7 @@ pub mod feed;
 pub mod forecast;
 mod gather;
 mod generated;
+mod guests;
 pub mod identity;
 pub mod json;
 mod lists;

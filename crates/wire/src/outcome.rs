@@ -42,6 +42,7 @@ pub fn accepted_to_wire(accepted: &Accepted) -> v1::Accepted {
             stay: made.stay.get(),
             version: made.version.get(),
             late: made.late,
+            stays: made.stays().map(|stay| stay.get()).collect(),
             ..v1::Accepted::default()
         },
         Accepted::Card(made) => v1::Accepted {

@@ -1,6 +1,7 @@
 //! What links persons: they marry, have children, live together, part, die and turn out to live, whichever client is first.
 
-use banyan_domain::{Accepted, CalendarDate, Pin, Rejection, Units};
+use banyan_domain::engine::Feature;
+use banyan_domain::{Accepted, CalendarDate, Pin, Rejection, Units, View as _};
 use banyan_drill::load::commands::{self, Known};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, command::Kind};
@@ -106,6 +107,10 @@ impl Client {
                 commands::stay(one, seed, index, false),
                 "a stay was registered",
             ),
+            4 if index.is_multiple_of(2) && self.has_guest_lists() => (
+                commands::visit_with_foreigner(one, seed, index),
+                "an office was told of a short stay",
+            ),
             4 => (
                 commands::visit(one, seed, index),
                 "an office was told of a short stay",
@@ -116,6 +121,13 @@ impl Client {
         if outcome.is_some_and(|outcome| outcome.result.is_ok()) {
             self.nation.observer().sometimes(what);
         }
+    }
+
+    fn has_guest_lists(&self) -> bool {
+        self.nation.living().into_iter().any(|node| {
+            let features = node.machine.state().view().features().unwrap_or_default();
+            Feature::GuestLists.is_on(features)
+        })
     }
 
     async fn grown_up(&mut self) {

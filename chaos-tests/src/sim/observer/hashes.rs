@@ -36,6 +36,9 @@ pub(super) fn hash_of_results(result: &EntryResult) -> u64 {
                 hasher.write_u64(made.stay.get());
                 hasher.write_u32(made.version.get());
                 hasher.write_u8(made.late.into());
+                made.stays()
+                    .skip(1)
+                    .for_each(|stay| hasher.write_u64(stay.get()));
             }
             Err(rejection) => hasher.write(rejection.name().as_bytes()),
         }

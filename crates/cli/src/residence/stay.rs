@@ -19,7 +19,7 @@ pub(crate) enum Stay {
     Register(Register),
     /// Deregister a temporary residence
     End(End),
-    /// Record the notification of a short stay (fewer than 30 days)
+    /// Record the notification of a short stay (fewer than 30 days) for up to 50 guests
     Notify(Notify),
     /// Change the last day of a short stay
     Amend(Amend),
@@ -85,9 +85,8 @@ pub(crate) struct End {
 
 #[derive(Debug, Args)]
 pub(crate) struct Notify {
-    /// Personal identification number; `-` reads it from standard input
-    #[arg(value_name = "PIN")]
-    pin: String,
+    #[command(flatten)]
+    guests: super::guests::Guests,
     /// Place of the stay: 40/412/16681, optionally followed by `:address`
     #[arg(long, value_name = "PLACE")]
     place: String,
@@ -114,11 +113,14 @@ pub(crate) struct Notify {
 #[derive(Debug, Args)]
 pub(crate) struct Withdraw {
     /// Personal identification number; `-` reads it from standard input
-    #[arg(value_name = "PIN")]
-    pin: String,
+    #[arg(value_name = "PIN", required_unless_present = "visitor")]
+    pin: Option<String>,
     /// Stay number, as shown by `stay notify` and `residence get`
-    #[arg(value_name = "STAY")]
-    stay: u64,
+    #[arg(value_name = "STAY", required_unless_present = "visitor")]
+    stay: Option<u64>,
+    /// Stay number of a guest who has only a passport, instead of PIN and STAY
+    #[arg(long, value_name = "STAY", conflicts_with_all = ["pin", "stay"])]
+    visitor: Option<u64>,
     /// Reason for the change
     #[arg(long, value_name = "WORDS")]
     reason: String,
@@ -197,12 +199,12 @@ impl Notify {
     async fn send(&self, global: &Global) -> Result<Exit, Failure> {
         let mut faults = Faults::default();
         let kind = Kind::NotifyStay(Box::new(v1::NotifyStay {
-            pin: pin(&self.pin)?,
             place: faults.place("--place", &self.place),
             arrived_ms: self.arrived,
             until: faults.date("--until", &self.until),
             told_ms: self.told.unwrap_or_default(),
             reason: self.reason.clone(),
+            ..self.guests.notice(&mut faults)?
         }));
         let Filing { paper, write } = &self.filing;
         let command = paper.carries(RESIDENCE, kind, &mut faults);
@@ -213,8 +215,13 @@ impl Notify {
 impl Withdraw {
     async fn send(&self, global: &Global, until: Option<v1::Date>) -> Result<Exit, Failure> {
         let kind = Kind::AmendStay(Box::new(v1::AmendStay {
-            pin: pin(&self.pin)?,
-            stay: self.stay,
+            pin: self
+                .pin
+                .as_deref()
+                .map(pin)
+                .transpose()?
+                .unwrap_or_default(),
+            stay: self.stay.or(self.visitor).unwrap_or_default(),
             withdrawn: until.is_none(),
             until,
             reason: self.reason.clone(),

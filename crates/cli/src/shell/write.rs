@@ -211,10 +211,12 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
                 };
                 format!("number (PIN)  {number}\nversion       {}", accepted.version)
             }
-            (0, stay) if accepted.late && accepted.version == 1 => {
-                format!("stay          {stay}: reported late")
+            (0, _) => {
+                let is_late = accepted.late && accepted.version == 1;
+                let late = if is_late { ": reported late" } else { "" };
+                let stays = crate::residence::guests::stay_numbers(accepted);
+                format!("stay          {stays}{late}")
             }
-            (0, stay) => format!("stay          {stay}"),
             (reform, _) => format!("reform        {reform}"),
         };
         let at = moment::local(outcome.time_ms);

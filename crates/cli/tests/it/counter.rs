@@ -136,6 +136,16 @@ fn somebody_is_away(registrar: &Officer<'_>, host: &Officer<'_>) {
 
     let withdraw = format!("stay withdraw - {stay} --reason 'it was his brother'");
     registrar.enters(&withdraw, &[KHANH]);
+    let party = "--passport '19AB12345:FR:Camille Roux' --host 'Hotel Lam Giang'";
+    let told = host.enters(
+        &format!("stay notify - --place 48 {party} {night}"),
+        &[KHANH],
+    );
+    let (own, visitor) = (&told["stays"][0], &told["stays"][1]);
+    let reason = "--reason 'did not arrive'";
+    host.enters(&format!("stay withdraw - {own} {reason}"), &[KHANH]);
+    let told = host.enters(&format!("stay withdraw --visitor {visitor} {reason}"), &[]);
+    assert_eq!((&told["stay"], &told["version"]), (visitor, &2.into()));
     registrar.enters("absence end -", &[KHANH]);
     let told = registrar.reads("residence", KHANH);
     let residence = &told["residence"];

@@ -64,6 +64,9 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     }
     let (mut fields, kind) = match job.builder {
         Builder::Typed(draft) => draft(&page, &mut input),
+        Builder::OnRecord(draft) if super::short_stays::is_of_visitor(name, &input) => {
+            draft(&page, &mut input, &Subject::default())
+        }
         Builder::OnRecord(draft) => {
             let subject = Box::pin(Subject::read(&page, job, &mut input)).await?;
             intro = html! { (intro) (subject.summary(&page)) };
@@ -73,6 +76,8 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         }
     };
     fields.extend(source_fields(&page, name, &mut input));
+    let guests = Box::pin(super::short_stays::review(&page, &input, &kind)).await;
+    let note = html! { (guests) (note) };
     let title = job.title(&page);
     let form = Form::new(&title, fields).intro(intro).review_note(note);
     let is_request = matches!(kind, Kind::RequestMove(_));

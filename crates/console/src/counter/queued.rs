@@ -20,7 +20,10 @@ pub(crate) fn subject(command: &v1::Command) -> Option<&str> {
     match command.kind.as_ref()? {
         Kind::RecordDeath(it) => Some(&it.pin),
         Kind::RegisterStay(it) => Some(&it.pin),
-        Kind::NotifyStay(it) => Some(&it.pin),
+        Kind::NotifyStay(it) => {
+            let pin = it.guests.first().map_or(&it.pin, |guest| &guest.pin);
+            (!pin.is_empty()).then_some(pin.as_str())
+        }
         _ => None,
     }
 }
@@ -60,6 +63,7 @@ pub(super) async fn answers(page: &Page, tracking: &str) -> Result<Input, Failur
             input.set("arrived_ms", ui::time(it.arrived_ms));
             input.set("until", ui::date(it.until.as_ref()));
             input.set("reason", &it.reason);
+            super::guests::restore(&mut input, it);
             input.set_place("place", it.place.as_ref());
         }
         _ => {}
@@ -112,6 +116,18 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
         _ => Vec::new(),
     };
     rows.extend(own.into_iter().map(|(key, value)| (page.t(key), value)));
+    if let Some(Kind::NotifyStay(notice)) = &command.kind {
+        let host = notice.host.as_ref().map(|it| it.name.clone());
+        rows.extend(host.map(|name| (page.t("job.lodger_name"), name)));
+        let guests = notice.guests.iter().map(|guest| {
+            let name = guest.passport.as_ref().map(|it| it.name.clone());
+            ui::join(
+                " · ",
+                name.into_iter().chain([super::guests::paper(page, guest)]),
+            )
+        });
+        rows.push((page.t("job.guests"), ui::join("; ", guests)));
+    }
     let document = command.document.clone().unwrap_or_default();
     let kind = word(page, document.kind().as_str_name());
     let source = [kind, document.number, ui::date(document.issued.as_ref())];

@@ -36,7 +36,7 @@ pub(crate) async fn saved(
     // The command has taken effect, so a failed read only leaves out the name.
     let is_behind = page.service().is_relaying();
     let subject = match Box::pin(page.person(accepted.person_id)).await.ok() {
-        _ if is_behind => None,
+        _ if is_behind || accepted.stays.len() > 1 => None,
         // The person lives elsewhere, and may have taken no part, as in a divorce.
         None if !pin.is_empty() => Box::pin(page.relative(pin)).await.ok().flatten(),
         found => found,
@@ -62,6 +62,7 @@ pub(crate) async fn saved(
         }
         _ => html! {},
     };
+    let guests = Box::pin(super::short_stays::saved(page, input, accepted)).await;
     let next = page.language.find(&format!("next.{label}"));
     let title = page.tf("counter.saved", &[&page.t(title)]);
     let body = html! {
@@ -73,6 +74,7 @@ pub(crate) async fn saved(
         (effects::warnings(page, accepted))
         (request)
         @if accepted.late { p.notice.warn { (page.t("job.late")) } }
+        (guests)
         .grid {
             section.card.no-print {
                 h2 { (page.t("saved.next")) }

@@ -1,9 +1,12 @@
 //! Forms for stays of fewer than 30 days.
 
+use banyan_domain::CommandName as Name;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::{self, command::Kind};
+use maud::{Markup, html};
 
 use super::events::Draft;
+use super::guests;
 use super::subject::{Subject, one_of};
 use crate::form::{Field, own_place};
 use crate::{Input, Page, person, ui};
@@ -13,28 +16,98 @@ pub(super) fn notify(page: &Page, input: &mut Input) -> Draft {
     if input.is_new() && input.place("place").is_none() {
         input.set_place("place", own_place(page).as_ref());
     }
+    let listed = guests::take(input);
     let time = |name, label| {
         Field::text(name, label)
             .hint("job.time_hint")
             .refuse_if(moment(input.get(name)).is_none(), "job.bad_time")
     };
-    let fields = vec![
-        Field::person("pin", "job.guest"),
+    let mut fields = Vec::new();
+    if page.service().has_guest_lists() {
+        let name = Field::text("host.name", "job.lodger_name").hint("job.lodger_hint");
+        fields.extend([
+            if input.checked("host.pin") {
+                name
+            } else {
+                name.optional()
+            },
+            Field::person("host.pin", "job.lodger_pin").optional(),
+        ]);
+    }
+    fields.extend([
         Field::place("place", "job.stay_place"),
         time("arrived_ms", "job.arrived"),
         Field::date("until", "counter.last_day"),
         Field::text("reason", "job.stay_reason"),
         time("told_ms", "job.told").optional(),
-    ];
-    let stay = v1::NotifyStay {
-        pin: input.digits("pin"),
+    ]);
+    fields.extend(guests::fields(page, input, &listed));
+    let notice = v1::NotifyStay {
+        host: input.under("host").next().map(|_| v1::StayHost {
+            name: input.get("host.name").into(),
+            pin: input.digits("host.pin"),
+        }),
         place: input.place("place"),
         arrived_ms: moment(input.get("arrived_ms")).unwrap_or_default(),
         until: input.date("until"),
         told_ms: moment(input.get("told_ms")).unwrap_or_default(),
         reason: input.get("reason").into(),
+        ..Default::default()
     };
-    (fields, Kind::NotifyStay(stay.into()))
+    (fields, Kind::NotifyStay(notice.with_guests(listed).into()))
+}
+
+/// The review's table of a notice's guests, or of the guest whose stay only a number names.
+pub(super) async fn review(page: &Page, input: &Input, kind: &Kind) -> Markup {
+    if input.is_new() || !matches!(input.get("step"), "review" | "confirm" | "queue") {
+        return html! {};
+    }
+    match kind {
+        Kind::NotifyStay(notice) => guests::table(page, &notice.all_guests(), &[]).await,
+        Kind::AmendStay(change) if change.pin.is_empty() => {
+            let tried = page.dry_run(input.get("key"), input.command(kind.clone()));
+            let Some(stay) = Box::pin(tried)
+                .await
+                .ok()
+                .and_then(|it| it.effects?.visitor)
+            else {
+                return html! {};
+            };
+            let guest = v1::StayGuest {
+                pin: String::new(),
+                passport: stay.passport,
+            };
+            let table = guests::table(page, &[guest], &[stay.stay]).await;
+            let period = person::period(page, stay.from.as_ref(), stay.until.as_ref());
+            html! { (table) p { (page.dated_place(stay.place.as_ref(), stay.from)) " · " (period) } }
+        }
+        _ => html! {},
+    }
+}
+
+/// What the saved page adds for a notice: each guest's stay, and the next notice of the same host.
+pub(super) async fn saved(page: &Page, input: &Input, accepted: &v1::Accepted) -> Markup {
+    if accepted.stays.is_empty() {
+        return html! {};
+    }
+    let table = guests::table(page, &guests::read(input), &accepted.stays).await;
+    html! {
+        section.card {
+            (table)
+            form.no-print method="post" action="/console/counter/short-stay" {
+                @for (name, value) in input.under("host").chain(input.under("place")) { (ui::hidden(name, value)) }
+                button.button { (page.t("job.next_notice")) }
+            }
+        }
+    }
+}
+
+/// Whether a form was opened with a stay's number and no person, for a guest who has no record.
+pub(super) fn is_of_visitor(command: Name, input: &Input) -> bool {
+    matches!(command, Name::AmendStay | Name::WithdrawStay)
+        && input.checked("stay")
+        && !input.checked("pin")
+        && !input.checked("person")
 }
 
 pub(super) fn amend<const WITHDRAWN: bool>(
@@ -52,7 +125,11 @@ pub(super) fn amend<const WITHDRAWN: bool>(
             ),
         )
     });
-    let mut fields = vec![one_of(input, "stay", "job.which_stay", stays.collect())];
+    let mut fields = vec![if input.checked("pin") {
+        one_of(input, "stay", "job.which_stay", stays.collect())
+    } else {
+        Field::digits("stay", "job.stay_number")
+    }];
     fields.extend((!WITHDRAWN).then(|| Field::date("until", "job.new_last_day")));
     fields.push(Field::textarea("reason", "field.reason"));
     let change = v1::AmendStay {

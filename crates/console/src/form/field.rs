@@ -33,6 +33,8 @@ pub(crate) struct Field {
     sent_as: Option<String>,
     /// The number in it is that of the form's subject. Anybody else is read as a relative.
     names_subject: bool,
+    /// The review shows it in a table of the form's own, and not among the answers.
+    is_tabled: bool,
     /// For the heading of a section that can be folded: whether it starts open.
     pub(super) unfolded: Option<bool>,
     /// For the place of a past event: the field that holds its date.
@@ -88,6 +90,7 @@ impl Field {
             refusal: None,
             sent_as: None,
             names_subject: name == "pin",
+            is_tabled: false,
             unfolded: None,
             dated_by: None,
             shortcuts: &[],
@@ -185,6 +188,15 @@ impl Field {
     pub(crate) fn possibly_absent(self) -> Self {
         Self {
             names_subject: false,
+            ..self
+        }
+    }
+
+    /// For a row of a list of subjects, which the form's review note shows as a table.
+    pub(crate) fn in_subject_table(self) -> Self {
+        Self {
+            names_subject: true,
+            is_tabled: true,
             ..self
         }
     }
@@ -294,6 +306,7 @@ impl Field {
     pub(super) async fn answer(&self, page: &Page, input: &Input) -> String {
         let value = input.get(&self.name);
         match &self.control {
+            _ if self.is_tabled => String::new(),
             Control::Heading | Control::Hidden | Control::Button => String::new(),
             Control::Date => ui::date(input.date(&self.name).as_ref()),
             Control::Office => page.office_name(&page.office()),

@@ -6,6 +6,9 @@ use banyan_wire::v1;
 use super::{Field, choices};
 use crate::{Input, Page};
 
+/// What offices write in place of the number of a paper that has none.
+const UNNUMBERED: &str = "Không số";
+
 /// The fields that every command has, limited to the choices that fit it.
 pub(crate) fn source_fields(page: &Page, command: Name, input: &mut Input) -> Vec<Field> {
     let row = command.metadata();
@@ -23,10 +26,22 @@ pub(crate) fn source_fields(page: &Page, command: Name, input: &mut Input) -> Ve
     for (name, choices) in [("legal_basis", &bases), ("document.kind", &documents)] {
         input.suggest(name, choices.first().map_or("", |(value, _)| value));
     }
+    let mut number = Field::text("document.number", "field.document_number");
+    // A host gives notice by telephone or in person, usually without a numbered paper.
+    if matches!(
+        command,
+        Name::NotifyStay | Name::AmendStay | Name::WithdrawStay
+    ) {
+        number = number.optional();
+        let is_sent = matches!(input.get("step"), "check" | "review" | "confirm" | "queue");
+        if is_sent && !input.checked("document.number") {
+            input.set("document.number", UNNUMBERED);
+        }
+    }
     vec![
         Field::heading("form.source"),
         Field::select("document.kind", "field.document_kind", documents),
-        Field::text("document.number", "field.document_number"),
+        number,
         Field::date("document.issued", "field.document_issued").optional(),
         if bases.len() == 1 {
             Field::hidden("legal_basis")

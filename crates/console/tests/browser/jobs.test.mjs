@@ -128,6 +128,28 @@ test("the counter's less frequent jobs", async (t) => {
     await shows(ward, /no short stay/);
   });
 
+  await t.test("a host reports two guests, one of whom has only a passport", async () => {
+    await fromMenu(ward, "short-stay");
+    await fill(ward, { "host.name": "Nhà nghỉ Hoa Sữa", pin: GUEST, until: inDays(2), reason });
+    await follow(ward, "Add a guest who has only a passport");
+    await fill(ward, {
+      "guests[1].passport.number": "19AB12345",
+      "guests[1].passport.country": "France",
+      "guests[1].passport.name": "Camille Roux",
+    });
+    await follow(ward, "Continue");
+    await shows(ward, /Check your answers[^]*Hồ Văn Khách[^]*Camille Roux/);
+    await inspectBoth(ward, "guests-review");
+    await follow(ward, "Confirm and save");
+    const stay = await ward.innerText("tbody tr:last-child td:last-child");
+    await follow(ward, "Next notice from this host");
+    assert.equal(await ward.inputValue('[name="host.name"]'), "Nhà nghỉ Hoa Sữa");
+    await ward.goto(`/console/counter/withdraw-short-stay?stay=${stay}`);
+    await fill(ward, { reason });
+    await follow(ward, "Continue");
+    await shows(ward, /Check your answers[^]*Camille Roux/);
+  });
+
   await t.test("a ward refers a wrong death, and the province annuls it", async () => {
     await fromRecord(ward, ELDER, "death", { "death.date": date });
     await follow(ward, "Open the record");

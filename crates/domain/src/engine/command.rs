@@ -504,8 +504,14 @@ impl Command {
             Self::EndResidence(command) => command.pin,
             Self::RegisterStay(command) => command.pin,
             Self::EndStay(command) => command.pin,
-            Self::NotifyStay(command) => command.pin,
-            Self::AmendStay(command) => command.pin,
+            Self::NotifyStay(command) => match command.guests.as_slice() {
+                [crate::residence::guest::StayGuest::Pin(first), ..] => *first,
+                _ => return None,
+            },
+            Self::AmendStay(command) => match command.pin {
+                Some(pin) => pin,
+                None => return None,
+            },
             Self::Duplicate(command) => command.pin,
             Self::NameOfficer(command) => command.pin,
             Self::Card(command) => command.pin,
@@ -552,13 +558,18 @@ impl Command {
             Self::Duplicate(command) => (command.other.pin(), None),
             _ => (None, None),
         };
+        let guests = match self.plain() {
+            Self::NotifyStay(command) => command.guests.as_slice(),
+            _ => &[],
+        };
+        let guests = guests.iter().skip(1).filter_map(|guest| guest.pin());
         let members = match self {
             Self::RequestMove(command) => command.members.get(1..).unwrap_or_default(),
             Self::RegisterHousehold(command) => command.members.as_slice(),
             _ => &[],
         };
         let members = members.iter().map(|member| &member.pin);
-        one.into_iter().chain(two).chain(members)
+        one.into_iter().chain(two).chain(members).chain(guests)
     }
 
     /// The level that a cluster must have before this command may enter its log. A new command,
@@ -588,6 +599,10 @@ impl Command {
                 return Feature::PurposeStaleness.level();
             }
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
+            Self::NotifyStay(it) if it.sole_pin().is_none() || it.host.is_some() => {
+                return Feature::GuestLists.level();
+            }
+            Self::AmendStay(it) if it.pin.is_none() => return Feature::GuestLists.level(),
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
             Self::RegisterPerson(it) | Self::ImportPerson(it, _) if !it.assumed.is_empty() => {
                 return Feature::ValueOrigins.level();

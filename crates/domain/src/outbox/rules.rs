@@ -121,11 +121,15 @@ impl Tracked {
             (&work.envelope.command, &outcome.result)
             && !outcome.replayed
         {
-            let stay = Some(DirectoryValue::Number(made.stay.get()));
-            mutations.insert(
-                0,
-                Mutation::SetDirectory(arrival(made.person, notice), stay),
-            );
+            for (guest, stay) in notice.guests.iter().zip(made.stays()) {
+                if let Some(pin) = guest.pin()
+                    && let Some(record) = work.person(pin)?
+                {
+                    let key = arrival(record.person, notice);
+                    let stay = Some(DirectoryValue::Number(stay.get()));
+                    mutations.insert(0, Mutation::SetDirectory(key, stay));
+                }
+            }
         }
         Ok(())
     }
@@ -228,10 +232,6 @@ pub(crate) fn check_conflicts(work: &Work<'_>) -> Result<Result<(), Rejection>, 
         },
         _ => |_, _| false,
     };
-    let subject = queued.command.subject().map(|it| work.named(&it));
-    let Some(current) = subject.transpose()?.flatten() else {
-        return Ok(Ok(()));
-    };
     // Retrying a conflict accepts the changes up to its decision.
     let reviewed = match outbox::receipt(work.view, queued.tracking())?.map(|it| it.stored.verdict)
     {
@@ -249,40 +249,66 @@ pub(crate) fn check_conflicts(work: &Work<'_>) -> Result<Result<(), Rejection>, 
             && could_see(work, queued, from, intake.is_some());
         from.time > queued.replica_time && from.position.index > reviewed && !is_own
     };
-    let mut conflicts = false;
     if let Command::NotifyStay(notice) = &queued.command {
-        for guest in current.all_records() {
-            if let Some(stay) = work.view.number(&arrival(guest, notice))?
-                && let Some(stay) = work.view.short_stay(guest, StayId(stay))?
-            {
-                let (known, head) = (&stay.provenance, &work.sent.head);
-                if !stay.withdrawn
-                    && (&known.office, &known.document.number, stay.until)
-                        == (&head.office, &head.document.number, notice.until)
-                    && stay.place.detail == notice.place.detail
-                {
-                    return Ok(Err(Rejection::FormAlreadyRegistered));
-                }
-                conflicts |= is_unseen(known, stay.intake);
-            }
-        }
-    } else {
-        // After a merge, a stay may replace one in a record that the officer never looked at.
-        let is_merge = |a: &PersonVersion, b: &PersonVersion| {
-            work.has(Feature::UnseenByOfficer)
-                && matches!(queued.command, Command::RegisterStay(_))
-                && !a.all_records().eq(b.all_records())
-        };
-        conflicts = work.history(current.person)?.windows(2).any(|pair| {
-            let (new, old) = (&pair[0], &pair[1]);
-            is_unseen(&new.provenance, new.intake) && (differs(new, old) || is_merge(new, old))
-        });
+        return check_arrivals(work, notice, is_unseen);
     }
+    let subject = queued.command.subject().map(|it| work.named(&it));
+    let Some(current) = subject.transpose()?.flatten() else {
+        return Ok(Ok(()));
+    };
+    // After a merge, a stay may replace one in a record that the officer never looked at.
+    let is_merge = |a: &PersonVersion, b: &PersonVersion| {
+        work.has(Feature::UnseenByOfficer)
+            && matches!(queued.command, Command::RegisterStay(_))
+            && !a.all_records().eq(b.all_records())
+    };
+    let conflicts = work.history(current.person)?.windows(2).any(|pair| {
+        let (new, old) = (&pair[0], &pair[1]);
+        is_unseen(&new.provenance, new.intake) && (differs(new, old) || is_merge(new, old))
+    });
     let current = current.version;
     Ok(if conflicts {
         Err(Rejection::VersionConflict { current })
     } else {
         Ok(())
+    })
+}
+
+/// Stops a queued notice whose registered guests were all entered from the same paper, or of whom
+/// one has an arrival on that day that the officer has not seen.
+fn check_arrivals(
+    work: &Work<'_>,
+    notice: &NotifyStay,
+    is_unseen: impl Fn(&Provenance, Option<Timestamp>) -> bool,
+) -> Result<Result<(), Rejection>, ViewFault> {
+    let (mut entered, mut conflict) = (0, None);
+    for (_, pin) in notice.pins() {
+        let Some(current) = work.person(pin)? else {
+            continue;
+        };
+        let mut is_entered = false;
+        for guest in current.all_records() {
+            if let Some(stay) = work.view.number(&arrival(guest, notice))?
+                && let Some(stay) = work.view.short_stay(guest, StayId(stay))?
+            {
+                let (known, head) = (&stay.provenance, &work.sent.head);
+                is_entered |= !stay.withdrawn
+                    && (&known.office, &known.document.number, stay.until)
+                        == (&head.office, &head.document.number, notice.until)
+                    && stay.place.detail == notice.place.detail;
+                if is_unseen(known, stay.intake) {
+                    conflict = conflict.or(Some(current.version));
+                }
+            }
+        }
+        entered += usize::from(is_entered);
+    }
+    Ok(match conflict {
+        _ if entered > 0 && entered == notice.pins().count() => {
+            Err(Rejection::FormAlreadyRegistered)
+        }
+        Some(current) => Err(Rejection::VersionConflict { current }),
+        None => Ok(()),
     })
 }
 

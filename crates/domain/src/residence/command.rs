@@ -2,6 +2,7 @@
 
 use crate::engine::command::provenance::Reason;
 use crate::person::pin::Pin;
+use crate::residence::guest::StayGuest;
 use crate::residence::household::{AbsenceCase, RelationToHead, ResidenceEnding};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{StayId, Timestamp};
@@ -85,8 +86,10 @@ pub struct EndStay {
 /// Enters that an office was told of a stay of fewer than 30 days (Law 68/2020/QH14 Art. 30).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NotifyStay {
-    /// Who stays there.
-    pub pin: Pin,
+    /// Who stays there: at least one guest, and none twice.
+    pub guests: Vec<StayGuest>,
+    /// Who lodges them, if stated.
+    pub host: Option<crate::person::record::Host>,
     /// Where.
     pub place: Place,
     /// When the person came; its day in Viet Nam is the first one.
@@ -99,11 +102,28 @@ pub struct NotifyStay {
     pub reason: Reason,
 }
 
+impl NotifyStay {
+    /// The PIN of the only guest, if that guest has a record.
+    #[must_use]
+    pub fn sole_pin(&self) -> Option<&Pin> {
+        match self.guests.as_slice() {
+            [only] => only.pin(),
+            _ => None,
+        }
+    }
+
+    /// The PINs of the guests who have a record, each with its row.
+    pub fn pins(&self) -> impl Iterator<Item = (usize, &Pin)> {
+        let rows = self.guests.iter().enumerate();
+        rows.filter_map(|(row, guest)| Some((row, guest.pin()?)))
+    }
+}
+
 /// Says that a short stay on record is longer or shorter than the office was told, or that there was none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AmendStay {
-    /// Whose.
-    pub pin: Pin,
+    /// Whose. `None` for a guest who has no record.
+    pub pin: Option<Pin>,
     /// Which, as the answer to [`NotifyStay`] has named it.
     pub stay: StayId,
     /// Last day. None: there was none, or it was somebody else's.

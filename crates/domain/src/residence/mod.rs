@@ -2,6 +2,7 @@
 
 pub(crate) mod command;
 pub(crate) mod domicile;
+pub(crate) mod guest;
 pub(crate) mod household;
 pub mod moves;
 pub(crate) mod rules;

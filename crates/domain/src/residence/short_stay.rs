@@ -7,6 +7,8 @@
 use std::fmt;
 
 use crate::engine::command::provenance::Provenance;
+use crate::person::record::Host;
+use crate::residence::guest::Passport;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, StayId, Timestamp, VersionNumber};
 use crate::values::places::Place;
@@ -14,8 +16,12 @@ use crate::values::places::Place;
 /// One version of a short stay. Versions are added and never changed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ShortStay {
-    /// Whose.
+    /// Whose, or [`Self::NO_RECORD`].
     pub person: PersonId,
+    /// The passport of a guest who has no record.
+    pub passport: Option<Passport>,
+    /// Who lodges the guest, if stated.
+    pub host: Option<Host>,
     /// Which.
     pub stay: StayId,
     /// From 1.
@@ -37,6 +43,9 @@ pub struct ShortStay {
 }
 
 impl ShortStay {
+    /// The key under which the stays of all guests without a record are kept. No person has it.
+    pub const NO_RECORD: PersonId = PersonId(0);
+
     /// Whether the person stayed there on a day.
     #[must_use]
     pub fn was_on(&self, day: CalendarDate) -> bool {
@@ -51,6 +60,7 @@ impl ShortStay {
             stay: self.stay,
             version: self.version,
             late: self.late,
+            others: 0,
         }
     }
 }
@@ -64,7 +74,7 @@ impl fmt::Debug for ShortStay {
 /// The version of a short stay that a command made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MadeStay {
-    /// Whose.
+    /// Whose, or [`ShortStay::NO_RECORD`].
     pub person: PersonId,
     /// Which.
     pub stay: StayId,
@@ -72,4 +82,17 @@ pub struct MadeStay {
     pub version: VersionNumber,
     /// The office was told late.
     pub late: bool,
+    /// The count of further guests in the notice. Their stays have the following numbers.
+    pub others: u32,
+}
+
+impl MadeStay {
+    /// The stays that a notice made, in the order of its guests. An amendment makes none.
+    pub fn stays(self) -> impl Iterator<Item = StayId> {
+        let count = match self.version.get() {
+            1 => u64::from(self.others) + 1,
+            _ => 0,
+        };
+        (0..count).map(move |row| StayId(self.stay.get().saturating_add(row)))
+    }
 }

@@ -61,6 +61,12 @@ pub const RELATION_TEXT_CHARS_MAX: usize = 60;
 /// Members of a household: those whom a form names, and those who are registered, with the head.
 pub const HOUSEHOLD_MEMBERS_MAX: usize = 50;
 
+/// Guests in one notice of a short stay.
+pub const NOTICE_GUESTS_MAX: usize = 50;
+
+/// Letters and digits of a passport's number.
+pub const PASSPORT_NUMBER_CHARS_MAX: usize = 20;
+
 /// Nationalities of one person.
 pub const NATIONALITIES_MAX: usize = 3;
 

@@ -90,6 +90,9 @@ crate::reason_table! {
     YEAR_DIGITS = "the year must have four digits";
     PERIOD = "must not be before `from`";
     STAY_END = "must be given unless the stay is withdrawn";
+    PIN_OR_PASSPORT = "needs either a PIN or a passport";
+    PIN_AND_GUESTS = "must not be set with `guests`";
+    PASSPORT_NUMBER = "must contain only digits and the letters A to Z";
     RELATION_TEXT = "must be given for the relation OTHER, and only then";
     HEAD_OF_HEAD = "must be empty for the head of the household";
     HEAD_REQUIRED = "must be named by every member but the head";

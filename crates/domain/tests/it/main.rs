@@ -17,6 +17,7 @@ mod family_facts;
 mod fixtures;
 mod grouping;
 mod growth;
+mod guests;
 mod hamlets;
 mod households;
 mod jurisdiction;

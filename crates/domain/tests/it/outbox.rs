@@ -153,7 +153,8 @@ impl Office {
 
     fn notice(&self) -> Envelope {
         let notice = NotifyStay {
-            pin: self.pin,
+            guests: vec![banyan_domain::StayGuest::Pin(self.pin)],
+            host: None,
             place: province("40"),
             arrived: NOON,
             until: today().days_later(2),
@@ -187,7 +188,7 @@ fn reason() -> Reason {
     Reason::new("theo hồ sơ").unwrap()
 }
 
-fn request(number: u64, area: &str, command: Command) -> Envelope {
+pub(crate) fn request(number: u64, area: &str, command: Command) -> Envelope {
     Envelope {
         actor: registrar(area),
         ..envelope(number, number, command)

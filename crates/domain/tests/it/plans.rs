@@ -280,7 +280,8 @@ impl Plan {
                 absence: self.stale,
             })),
             _ if self.death == 4 => Command::NotifyStay(Box::new(NotifyStay {
-                pin,
+                guests: vec![banyan_domain::StayGuest::Pin(pin)],
+                host: None,
                 place,
                 arrived: NOON,
                 until: date,
@@ -288,7 +289,7 @@ impl Plan {
                 reason: Text::new("visits kin").unwrap(),
             })),
             _ if self.death == 3 && self.stale => Command::AmendStay(Box::new(AmendStay {
-                pin,
+                pin: Some(pin),
                 stay: StayId(1 + self.target % 4),
                 until: self.female.then_some(date),
                 reason: Text::new("somebody else").unwrap(),

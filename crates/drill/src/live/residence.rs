@@ -89,6 +89,7 @@ impl Village {
             until: Some(date_to_wire(self.day.days_later(3))),
             told_ms: evening + if late { DAY_MS } else { 0 },
             reason: "visits kin".to_owned(),
+            ..Default::default()
         }));
         // It is that office's to enter, which may not read the record.
         let by = By::Registrar(host);

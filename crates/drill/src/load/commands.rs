@@ -350,8 +350,32 @@ pub fn visit(person: &Known, seed: u64, index: u64) -> v1::Command {
         until: Some(date_to_wire(day.days_later(2))),
         told_ms: midnight,
         reason: "visits kin".to_owned(),
+        ..Default::default()
     }));
     residence(person, "LT", (seed, index), kind)
+}
+
+/// A [`visit`] with a host, and with a companion who has only a passport. It needs feature level 5.
+pub fn visit_with_foreigner(person: &Known, seed: u64, index: u64) -> v1::Command {
+    let mut command = visit(person, seed, index);
+    if let Some(Kind::NotifyStay(notice)) = &mut command.kind {
+        notice.guests = notice.all_guests();
+        notice.pin.clear();
+        notice.guests.push(v1::StayGuest {
+            pin: String::new(),
+            passport: Some(v1::Passport {
+                number: index.to_string(),
+                country: "LA".to_owned(),
+                name: "Khamla Vongsa".to_owned(),
+                birth_date: None,
+            }),
+        });
+        notice.host = Some(v1::StayHost {
+            name: "Nhà nghỉ Lam Giang".to_owned(),
+            pin: String::new(),
+        });
+    }
+    command
 }
 
 /// What the law on residence carries.

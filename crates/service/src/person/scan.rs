@@ -111,6 +111,7 @@ struct Page {
     missing: Vec<MissingItems>,
     update_entries: Vec<UpdateEntry>,
     ids: Vec<PersonId>,
+    visitors: Vec<ShortStay>,
     /// The possible duplicates that tasks name.
     others: Vec<PersonId>,
     /// The last one whom the page went through.
@@ -219,6 +220,7 @@ async fn begin_scan(
     Ok(logged.with(ScanPersonsResponse {
         persons: page.persons,
         cursor,
+        visitors: page.visitors,
         as_of: Some(as_of),
         tasks: page.tasks,
         resume: resume.unwrap_or_default().into(),
@@ -258,6 +260,7 @@ async fn go_on_with_scan(
     Ok(logged.with(ScanPersonsResponse {
         persons: read.persons,
         cursor: next.map_or_else(Bytes::new, |_| encode_cursor(service, *id, page + 1)),
+        visitors: read.visitors,
         as_of: Some(service.page_as_of(&scan.reading)),
         tasks: read.tasks,
         resume: Bytes::new(),
@@ -284,6 +287,7 @@ async fn read_page(
         std::mem::take(&mut page.ids),
     )
     .showing(&page.persons)
+    .with_passports(!page.visitors.is_empty())
     .naming(std::mem::take(&mut page.others));
     let logged = service
         .record_access(context, access, scan.reading.as_of())
@@ -426,7 +430,37 @@ impl Page {
                 page.others.push(other.person);
             }
         }
+        if !page.more {
+            page.add_visitors(scan, after, &mut room)?;
+        }
         Ok(page)
+    }
+
+    /// Fills the rest of a page of short stays with the guests who have no record.
+    fn add_visitors(
+        &mut self,
+        scan: &Scan,
+        after: Option<Stand>,
+        room: &mut ResponseBudget,
+    ) -> Result<(), ErrorDetail> {
+        let Scope::Guests(guests) = &scan.scope else {
+            return Ok(());
+        };
+        let (units, mut examined) = (scan.reading.units()?, 0);
+        scan.reading.read(|view| {
+            guests.visit_visitors(view, units, after, |stand, stay| {
+                let shown = stay.as_ref().map(short_stay_to_wire);
+                let is_full = self.persons.len() + self.visitors.len() >= scan.page_size;
+                self.more = examined >= EXAMINED_MAX
+                    || shown.as_ref().is_some_and(|it| is_full || !room.takes(it));
+                if !self.more {
+                    examined += 1;
+                    self.last = Some(stand);
+                    self.visitors.extend(shown);
+                }
+                !self.more
+            })
+        })
     }
 
     /// Behind whom the next page begins; none if there is none.

@@ -54,6 +54,9 @@ pub(crate) struct Access {
     relatives: Vec<PersonId>,
 }
 
+/// What is released of guests who have no record.
+const PASSPORTS: &str = "passports";
+
 impl Access {
     pub(crate) fn new(method: &'static str, purpose: Purpose, persons: Vec<PersonId>) -> Self {
         Self {
@@ -100,6 +103,12 @@ impl Access {
     pub(crate) fn showing<'a>(self, shown: impl IntoIterator<Item = &'a PersonVersion>) -> Self {
         let redacted = shown.into_iter().filter(|it| !it.withheld.is_empty());
         self.identity_of(redacted.map(|it| PersonId(it.person_id)))
+    }
+
+    /// Notes whether the response shows passports of guests, whom no record's key can name.
+    pub(crate) fn with_passports(mut self, are_shown: bool) -> Self {
+        self.released.extend(are_shown.then_some(PASSPORTS));
+        self
     }
 
     /// Adds the persons whom the response names as relatives or members of a household.
@@ -271,7 +280,8 @@ impl Service {
             )
         })?;
         // In a record about nobody, the text can be something else, such as the name of a topic.
-        if is_forbidden && !record.person_ids.is_empty() {
+        let shows_passports = record.released.iter().any(|it| it == PASSPORTS);
+        if is_forbidden && (shows_passports || !record.person_ids.is_empty()) {
             let text = "the purpose is suspended or not granted to the organisation, or the account awaits approval";
             return Err(ErrorDetail::new(Code::NotAuthorised, text));
         }

@@ -1,13 +1,14 @@
 //! The scope of those who stay in an area: temporary residents, or guests on short stays.
 
+mod visitors;
+
 use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
 use banyan_domain::units::Area;
 use banyan_domain::values::Fault;
 use banyan_domain::{
-    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn, View as _,
-    ViewFault,
+    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, UnitsOn, View as _, ViewFault,
 };
 use banyan_storage::{Guest, ReadView};
 use banyan_wire::person::date_from_wire;
@@ -15,9 +16,6 @@ use banyan_wire::v1::ScanPersonsRequest;
 
 use crate::person::scope::{Stand, found};
 use crate::pipeline::validation::Faults;
-
-/// Every short stay is shorter than this.
-const STAY_MS: i64 = 30 * 86_400_000;
 
 pub(crate) struct Guests {
     pub(crate) area: AreaCode,
@@ -68,13 +66,14 @@ impl Guests {
             Some(Stand::Guest(guest)) => Some(guest),
             _ => None,
         };
+        // Guests without a record follow all the others.
+        if after.is_some_and(|guest| guest.is_visitor()) {
+            return Ok(());
+        }
         let places = found(&self.places, || {
             view.guest_localities(&Area::new(units, Some(self.area)))
         })?;
-        let began = self.days.as_ref().map(|days| {
-            let earliest = days.start().midnight_in_viet_nam().get() - STAY_MS;
-            CalendarDate::in_viet_nam(Timestamp(earliest))..=*days.end()
-        });
+        let began = self.days.as_ref().map(visitors::first_days);
         view.visit_guests(places, began.as_ref(), after, |guest| {
             let Some(mut person) = view.version(guest.person())? else {
                 return Ok(true);

@@ -4,6 +4,8 @@
 //! (8). Day and stay are zero for a temporary residence. Entries have no value and are never
 //! removed, so readers check each against its record.
 
+mod visitors;
+
 use std::ops::{Range, RangeInclusive};
 
 use banyan_domain::units::Area;

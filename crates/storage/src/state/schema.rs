@@ -18,7 +18,7 @@
 //! | 0x11 | events | EVENT | sequence 8 | `StoredEvent` |
 //! | 0x12 | audit | AUDIT | log index 8, ordinal in the entry 4 | `StoredAudit` |
 //! | 0x15 | households | HOUSEHOLD | household 8, complement of the version 4 (newest first) | `StoredHousehold` |
-//! | 0x16 | stays | STAY | person 8, complement of the short stay 8 (newest first), complement of the version 4 | `StoredShortStay` |
+//! | 0x16 | stays | STAY | person 8 (0 for a guest without a record), complement of the short stay 8 (newest first), complement of the version 4 | `StoredShortStay` |
 //! | 0x20 | indexes | PIN | the 12 digits as a number 5 | person 8 |
 //! | 0x21 | indexes | CMND | the 9 digits as a number 4 | person 8 |
 //! | 0x22 | indexes | FORM | document kind 1, length of the area 1, area, length of the office 2, office, number | person 8 |

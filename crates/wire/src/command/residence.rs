@@ -9,6 +9,7 @@ use banyan_domain::{
 
 use super::Faults;
 use crate::gather::Gather;
+use crate::guests::{guest_to_wire, read_guests};
 use crate::person::{date_to_wire, place_to_wire, read_date, read_place, read_place_or_none};
 use crate::v1::{self, command::Kind};
 
@@ -129,7 +130,10 @@ pub(super) fn read_end_stay(end: &v1::EndStay) -> Result<Command, Faults> {
 
 pub(super) fn read_notify(notify: &v1::NotifyStay) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse(&notify.pin));
+    let guests = read_guests(&mut gather, notify);
+    let host = gather.maybe("host", notify.host.as_ref(), |host| {
+        crate::person::host_from_wire(host, "")
+    });
     let place = gather.required("place", notify.place.as_ref(), read_place);
     if notify.arrived_ms == 0 {
         gather.missing("arrived_ms");
@@ -139,7 +143,8 @@ pub(super) fn read_notify(notify: &v1::NotifyStay) -> Result<Command, Faults> {
     let told = (notify.told_ms != 0).then_some(Timestamp(notify.told_ms));
     let whole = move || {
         Some(Command::NotifyStay(Box::new(NotifyStay {
-            pin: pin?,
+            guests,
+            host,
             place: place?,
             arrived: Timestamp(notify.arrived_ms),
             until: until?,
@@ -152,7 +157,7 @@ pub(super) fn read_notify(notify: &v1::NotifyStay) -> Result<Command, Faults> {
 
 pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
     let mut gather = Gather::default();
-    let pin = gather.value("pin", Pin::parse(&amend.pin));
+    let pin = gather.optional("pin", &amend.pin, Pin::parse);
     if amend.stay == 0 {
         gather.missing("stay");
     }
@@ -163,7 +168,7 @@ pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
     let reason = gather.value("reason", Text::new(&amend.reason));
     let whole = move || {
         Some(Command::AmendStay(Box::new(AmendStay {
-            pin: pin?,
+            pin,
             stay: StayId(amend.stay),
             until,
             reason: reason?,
@@ -173,20 +178,23 @@ pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
 }
 
 pub(super) fn notify_to_wire(notify: &NotifyStay) -> Kind {
-    Kind::NotifyStay(Box::new(v1::NotifyStay {
-        pin: notify.pin.as_str().to_owned(),
+    let notice = v1::NotifyStay {
+        host: notify.host.as_ref().map(crate::person::host_to_wire),
         // An empty place is not the same as none.
         place: Some(place_to_wire(&notify.place).unwrap_or_default()),
         arrived_ms: notify.arrived.get(),
         until: Some(date_to_wire(notify.until)),
         told_ms: notify.told.map_or(0, Timestamp::get),
         reason: notify.reason.as_str().to_owned(),
-    }))
+        ..Default::default()
+    };
+    let guests = notify.guests.iter().map(guest_to_wire).collect();
+    Kind::NotifyStay(Box::new(notice.with_guests(guests)))
 }
 
 pub(super) fn amend_to_wire(amend: &AmendStay) -> Kind {
     Kind::AmendStay(Box::new(v1::AmendStay {
-        pin: amend.pin.as_str().to_owned(),
+        pin: crate::person::pin_to_wire(amend.pin.as_ref()),
         stay: amend.stay.get(),
         until: amend.until.map(date_to_wire),
         withdrawn: amend.until.is_none(),

@@ -27,6 +27,9 @@ pub struct Accepted {
     reform: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     stay: Option<u64>,
+    /// For a notice: each guest's stay, in the order of the guests.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stays: Vec<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     late: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,6 +68,7 @@ impl Accepted {
             version: (accepted.version != 0).then_some(accepted.version),
             reform: (accepted.reform != 0).then_some(accepted.reform),
             stay: (accepted.stay != 0).then_some(accepted.stay),
+            stays: accepted.stays.clone(),
             pending: accepted.pending.then_some(true),
             waiting: accepted.waiting.clone(),
             late: accepted.late.then_some(true),

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::data::Name;
+use super::residence::ShortStay;
 use super::{Person, cards, word};
 use crate::v1;
 
@@ -13,6 +14,9 @@ pub struct Effects {
     records: Vec<RecordEffect>,
     households: Vec<HouseholdEffect>,
     cards: Vec<CardEffect>,
+    /// The amended or withdrawn stay of a guest who has no record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visitor: Option<ShortStay>,
     /// `records` was truncated.
     more: bool,
 }
@@ -99,6 +103,7 @@ impl Effects {
             records: effects.records.iter().filter_map(record).collect(),
             households: effects.households.iter().map(household).collect(),
             cards: effects.cards.iter().map(card).collect(),
+            visitor: effects.visitor.as_deref().map(ShortStay::of),
             more: effects.more,
         }
     }

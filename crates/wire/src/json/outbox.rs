@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::guests::{GuestHost, NotifiedGuest};
 use super::{Data, Death, Document, Finding, Person, Place, date, findings, timestamp, word};
 use crate::cards::given;
 use crate::errors::Code;
@@ -71,6 +72,11 @@ struct OutboxEntry {
     place: Option<Place>,
     from: Option<String>,
     arrived: Option<String>,
+    /// The guests of a short stay, unless `pin` names the only one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    guests: Vec<NotifiedGuest>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<GuestHost>,
     until: Option<String>,
 }
 
@@ -79,6 +85,9 @@ struct OutboxResult {
     person_id: Option<u64>,
     pin: Option<String>,
     stay: Option<u64>,
+    /// Each guest's stay, in the order of the guests.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stays: Vec<u64>,
     late: bool,
     findings: Vec<Finding>,
 }
@@ -146,6 +155,7 @@ impl OutboxItem {
                 person_id: given(it.person_id),
                 pin: given(it.pin.clone()),
                 stay: given(it.stay),
+                stays: it.stays.clone(),
                 late: it.late,
                 findings: findings(&it.findings),
             }),
@@ -187,7 +197,9 @@ impl OutboxEntry {
                 entry.place = it.place.as_ref().map(Place::of);
                 entry.arrived = timestamp(it.arrived_ms);
                 entry.until = it.until.as_ref().map(date);
-                entry.pin = Some(it.pin);
+                entry.guests = it.guests.iter().map(NotifiedGuest::of).collect();
+                entry.host = it.host.as_ref().map(GuestHost::of);
+                entry.pin = given(it.pin);
             }
             _ => {}
         }

@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::data::{Household, Name, Place};
+use super::guests::{GuestHost, GuestPassport};
 use super::{Provenance, date, word};
 
 /// How a person stands to the registered households.
@@ -61,8 +62,12 @@ struct Stay {
 
 /// A stay of fewer than 30 days of which an office was told.
 #[derive(Debug, Serialize, JsonSchema)]
-struct ShortStay {
+pub struct ShortStay {
     stay: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    passport: Option<GuestPassport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<GuestHost>,
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -164,10 +169,12 @@ impl Stay {
 }
 
 impl ShortStay {
-    fn of(stay: &v1::ShortStay) -> Self {
+    pub fn of(stay: &v1::ShortStay) -> Self {
         let from = stay.provenance.as_ref();
         Self {
             stay: stay.stay,
+            passport: stay.passport.as_ref().map(GuestPassport::of),
+            host: stay.host.as_ref().map(GuestHost::of),
             place: stay.place.as_ref().map(Place::of),
             from: stay.from.as_ref().map(date),
             until: stay.until.as_ref().map(date),

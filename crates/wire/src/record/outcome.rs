@@ -2,6 +2,7 @@
 
 use banyan_domain::cards::{CardId, CardState, MadeCard, Serial};
 use banyan_domain::values::Fault;
+use banyan_domain::values::limits::NOTICE_GUESTS_MAX;
 use banyan_domain::{
     AuthorisedScope, Fingerprint, MadeStay, PersonId, Position, ReformNumber, StayId,
     StoredOutcome, Timestamp, Verdict, VersionNumber,
@@ -43,6 +44,7 @@ pub fn encode_outcome(stored: &StoredOutcome) -> Vec<u8> {
                 stay: made.stay.get(),
                 version: made.version.get(),
                 late: made.late,
+                others: made.others,
             }),
             ..decided(*judged, *position, *time)
         },
@@ -160,7 +162,11 @@ fn read_outcome(stored: &internal_v1::StoredOutcome) -> Result<StoredOutcome, Ve
         stay: StayId(made.stay),
         version: VersionNumber(made.version),
         late: made.late,
+        others: made.others,
     });
+    if made.is_some_and(|made| made.others as usize >= NOTICE_GUESTS_MAX) {
+        gather.add("stay.others", "exceeds the guests of a notice");
+    }
     let verdict = match &stored.rejection {
         None if let Some(made) = made => Some(Verdict::Stayed {
             made,

@@ -7,9 +7,11 @@ use prost::Message;
 use super::{DecodeError, decode, read_provenance, stored_provenance};
 use crate::command::{actor_to_wire, read_actor};
 use crate::gather::Gather;
+use crate::guests::{passport_to_wire, read_passport};
 use crate::internal_v1::StoredShortStay;
 use crate::person::{
-    date_to_wire, place_to_wire, provenance_to_wire, read_date, read_place_or_none,
+    date_to_wire, host_from_wire, host_to_wire, place_to_wire, provenance_to_wire, read_date,
+    read_place_or_none,
 };
 use crate::v1;
 
@@ -25,6 +27,8 @@ pub fn encode_short_stay(stay: &ShortStay) -> Vec<u8> {
         provenance: Some(stored_provenance(&stay.provenance).with_intake(stay.intake)),
         actor: Some(actor_to_wire(&stay.provenance.actor)),
         term: stay.provenance.position.term,
+        passport: stay.passport.as_ref().map(passport_to_wire),
+        host: stay.host.as_ref().map(host_to_wire),
     }
     .encode_to_vec()
 }
@@ -42,6 +46,8 @@ pub fn decode_short_stay(
         let place = read_place_or_none(&mut gather, "place", stored.place.as_ref());
         let from = gather.required("from", stored.from.as_ref(), read_date);
         let until = gather.required("until", stored.until.as_ref(), read_date);
+        let passport = gather.maybe("passport", stored.passport.as_ref(), read_passport);
+        let host = gather.maybe("host", stored.host.as_ref(), |it| host_from_wire(it, ""));
         let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
         let provenance = gather.required("provenance", stored.provenance.as_ref(), |provenance| {
             let actor = actor.ok_or_else(Vec::<Fault>::new)?;
@@ -50,6 +56,8 @@ pub fn decode_short_stay(
         let whole = move || {
             Some(ShortStay {
                 person,
+                passport,
+                host,
                 stay,
                 version,
                 place,
@@ -77,5 +85,7 @@ pub fn short_stay_to_wire(stay: &ShortStay) -> v1::ShortStay {
         provenance: Some(provenance_to_wire(&stay.provenance).with_intake(stay.intake)),
         // Whoever shows it to the home knows.
         after_death: false,
+        passport: stay.passport.as_ref().map(passport_to_wire),
+        host: stay.host.as_ref().map(host_to_wire),
     }
 }

@@ -1,6 +1,7 @@
 //! Random values of the domain's types, within their bounds. Boxed: their value trees are too large for a test's stack.
 
 mod decisions;
+mod guests;
 mod records;
 mod residence;
 mod units;

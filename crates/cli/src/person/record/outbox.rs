@@ -7,6 +7,7 @@ use banyan_wire::person::birth_data;
 use banyan_wire::v1::{self, OutboxReason, OutboxState, command::Kind};
 
 use super::{Rows, field_rows};
+use crate::residence::guests;
 use crate::shell::moment;
 use crate::shell::output::{table, text_of};
 use crate::units::names::Named;
@@ -41,7 +42,7 @@ pub(crate) fn card(item: &v1::OutboxItem, units: &Named) -> String {
         rows.row("number (PIN)", &accepted.pin);
         if accepted.stay != 0 {
             let late = if accepted.late { ": reported late" } else { "" };
-            rows.row("stay", &format!("{}{late}", accepted.stay));
+            rows.row("stay", &format!("{}{late}", guests::stay_numbers(accepted)));
         }
         for finding in &accepted.findings {
             rows.row("finding", &format!("{} in {}", finding.code, finding.field));
@@ -104,7 +105,7 @@ fn entered(rows: &mut Rows<'_>, command: v1::Command) {
         }
         Some(Kind::RegisterStay(it)) => (it.pin, it.place, period(day(it.from), it.until)),
         Some(Kind::NotifyStay(it)) => (
-            it.pin,
+            Vec::from_iter(it.all_guests().iter().map(guests::describe)).join("; "),
             it.place,
             period(moment::local(it.arrived_ms), it.until),
         ),

@@ -41,6 +41,9 @@ pub(crate) fn card(residence: &v1::PersonResidence, units: &Named) -> String {
     for stay in residence.short_stays.iter().take(STAYS_SHOWN) {
         rows.place(&format!("short stay {}", stay.stay), stay.place.as_ref());
         rows.row("  from, until", &days(stay));
+        if let Some(host) = &stay.host {
+            rows.row("  host", &host.name);
+        }
         if let Some(from) = &stay.provenance {
             rows.row("  reason", &from.reason);
             rows.row("  known from", &paper(from));

@@ -4,7 +4,7 @@ use crate::cards::MadeCard;
 use crate::engine::command::rejection::Rejection;
 use crate::person::pin::Pin;
 use crate::person::record::Finding;
-use crate::residence::short_stay::MadeStay;
+use crate::residence::short_stay::{MadeStay, ShortStay};
 use crate::units::ReformNumber;
 use crate::values::ids::{Fingerprint, PersonId, Position, Timestamp, VersionNumber};
 
@@ -27,11 +27,12 @@ pub enum Accepted {
 }
 
 impl Accepted {
-    /// Whom it is about; nobody for a reform.
+    /// Whom it is about; nobody for a reform, or for a guest who has no record.
     #[must_use]
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::Version(made) => Some(made.person),
+            Self::Stay(made) if made.person.get() == ShortStay::NO_RECORD.get() => None,
             Self::Stay(made) => Some(made.person),
             Self::Card(made) => Some(made.person),
             Self::Recorded(person, _) => *person,

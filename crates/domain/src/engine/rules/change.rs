@@ -89,12 +89,19 @@ impl Change {
         Self::without_version(accepted, vec![Mutation::PutReform { record, units }])
     }
 
-    /// A new or amended short stay.
-    pub(crate) fn of_stay(stay: ShortStay) -> Self {
-        let accepted = Accepted::Stay(stay.made());
+    /// An amended short stay, or the new stays of one notice, which have consecutive numbers.
+    pub(crate) fn of_stays(stays: Vec<ShortStay>) -> Self {
+        let others = stays.len().saturating_sub(1) as u32;
+        let made = stays.first().map(|first| crate::MadeStay {
+            others,
+            ..first.made()
+        });
+        let put = |stay: ShortStay| Mutation::PutShortStay(Box::new(stay));
         Self {
-            stays: u64::from(stay.version.get() == 1),
-            ..Self::without_version(accepted, vec![Mutation::PutShortStay(Box::new(stay))])
+            accepted: made.map(Accepted::Stay),
+            stays: made.map_or(0, |made| made.stays().count() as u64),
+            first: stays.into_iter().map(put).collect(),
+            ..Self::default()
         }
     }
 

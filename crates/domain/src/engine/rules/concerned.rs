@@ -16,6 +16,14 @@ impl Command {
     /// The persons whom the command is about, each with the path of the field that names them.
     #[must_use]
     pub fn parties(&self) -> Vec<(String, PersonRef)> {
+        if let Self::NotifyStay(notice) = self
+            && notice.sole_pin().is_none()
+        {
+            return notice
+                .pins()
+                .map(|(row, pin)| (format!("guests[{row}].pin"), PersonRef::Pin(*pin)))
+                .collect();
+        }
         let (subject, members) = match self {
             Self::RegisterHousehold(it) => (self.subject(), &it.members[..]),
             Self::RequestMove(it) => (None, &it.members[..]),

@@ -253,8 +253,8 @@ fn allowed_again(
             return crate::mistakes::rules::reversal::may_repeat(work, command, judged, day);
         }
         (Command::NotifyStay(command), ..) => notice::told_of(&command.place, day),
-        (Command::AmendStay(command), Some(judged), _) => {
-            return notice::may_amend(work, command, judged, day);
+        (Command::AmendStay(command), guest, _) if guest.is_some() || command.pin.is_none() => {
+            return notice::may_amend(work, command, guest.as_ref(), day);
         }
         (_, Some(judged), _) if work.settles(judged)? => return Ok(Ok(())),
         _ => return Ok(work.allowed(&of_one(work, judged.as_ref(), day))),

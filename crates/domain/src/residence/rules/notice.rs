@@ -6,6 +6,8 @@ mod register;
 
 pub(crate) use register::ShortStays;
 
+use std::collections::BTreeSet;
+
 use super::permanent::is_livable;
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{AmendStay, NotifyStay};
@@ -15,6 +17,7 @@ use crate::engine::state::view::ViewFault;
 use crate::law::policy::{Denial, Resource};
 use crate::law::{Held, Rule};
 use crate::person::version::PersonVersion;
+use crate::residence::guest::{Passport, StayGuest};
 use crate::residence::short_stay::ShortStay;
 use crate::values::date::CalendarDate;
 use crate::values::ids::{StayId, Timestamp, VersionNumber};
@@ -31,9 +34,24 @@ pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
     if let Err(rejection) = work.allowed(&told_of(&command.place, work.today())) {
         return Ok(Err(rejection));
     }
-    let Some(guest) = work.person(&command.pin)? else {
-        return Ok(Err(Rejection::PersonNotFound));
-    };
+    let mut records = Vec::new();
+    for (row, guest) in command.guests.iter().enumerate() {
+        let record = guest.pin().map(|pin| work.person(pin)).transpose()?;
+        records.push(match record {
+            Some(None) if command.sole_pin().is_some() => {
+                return Ok(Err(Rejection::PersonNotFound));
+            }
+            Some(None) => {
+                let field = format!("guests[{row}].pin");
+                return Ok(Err(Rejection::MemberNotFound { field }));
+            }
+            found => found.flatten(),
+        });
+        if passport_of(guest).is_some_and(|it| it.birth_date.is_some_and(|born| born > today)) {
+            let field = format!("guests[{row}].passport.birth_date");
+            return Ok(Err(Rejection::DateInFuture { field }));
+        }
+    }
     let told = command.told.unwrap_or(now);
     let from = CalendarDate::in_viet_nam(command.arrived);
     for (field, in_future) in [("arrived_ms", from > today), ("told_ms", told > now)] {
@@ -43,35 +61,58 @@ pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
         }
     }
     let mut held = Held::on(today);
-    let livable = is_livable(work.units, &command.place, &guest);
+    let livable = records.iter().all(|record| match record {
+        Some(guest) => is_livable(work.units, &command.place, guest),
+        None => work.units.province_of(&command.place).is_some(),
+    });
     held.to(Rule::InVietNam, livable);
+    if records.len() > 1 {
+        // A replaced PIN, or that of a merged record, leads to the same person as the current one.
+        let mut seen = BTreeSet::new();
+        let is_once = records.iter().flatten().all(|it| seen.insert(it.person));
+        held.to(Rule::NamedOnce, is_once);
+    }
     is_short(&mut held, from, command.until);
     if !held.broken.is_empty() {
         let rules = held.broken;
         return Ok(Err(Rejection::ResidenceRefused { rules }));
     }
-    Ok(Ok(Change::of_stay(ShortStay {
-        person: guest.person,
-        stay: StayId(work.counters.next_stay),
-        version: VersionNumber(1),
-        place: command.place.clone(),
-        from,
-        until: command.until,
-        late: is_late(from, command.arrived, told),
-        withdrawn: false,
-        provenance: work.provenance(),
-        intake: work.intake(),
-    })))
+    let mut stays = Vec::new();
+    for (guest, record) in command.guests.iter().zip(records) {
+        stays.push(ShortStay {
+            person: record.map_or(ShortStay::NO_RECORD, |it| it.person),
+            passport: passport_of(guest).cloned(),
+            host: command.host.clone(),
+            stay: StayId(work.counters.next_stay + stays.len() as u64),
+            version: VersionNumber(1),
+            place: command.place.clone(),
+            from,
+            until: command.until,
+            late: is_late(from, command.arrived, told),
+            withdrawn: false,
+            provenance: work.provenance(),
+            intake: work.intake(),
+        });
+    }
+    Ok(Ok(Change::of_stays(stays)))
+}
+
+const fn passport_of(guest: &StayGuest) -> Option<&Passport> {
+    match guest {
+        StayGuest::Pin(_) => None,
+        StayGuest::Passport(passport) => Some(passport),
+    }
 }
 
 pub(crate) fn amend(work: &Work<'_>, command: &AmendStay) -> Decided {
-    let Some(guest) = work.person(&command.pin)? else {
-        return Ok(Err(Rejection::PersonNotFound));
+    let guest = match command.pin.map(|pin| work.person(&pin)).transpose()? {
+        Some(None) => return Ok(Err(Rejection::PersonNotFound)),
+        found => found.flatten(),
     };
-    if let Err(rejection) = may_amend(work, command, &guest, work.today())? {
+    if let Err(rejection) = may_amend(work, command, guest.as_ref(), work.today())? {
         return Ok(Err(rejection));
     }
-    let stay = on_record(work, &guest, command.stay)?;
+    let stay = on_record(work, guest.as_ref(), command.stay)?;
     let Some(stay) = stay.filter(|stay| !stay.withdrawn) else {
         return Ok(Err(Rejection::NotResident));
     };
@@ -82,14 +123,14 @@ pub(crate) fn amend(work: &Work<'_>, command: &AmendStay) -> Decided {
         let rules = held.broken;
         return Ok(Err(Rejection::ResidenceRefused { rules }));
     }
-    Ok(Ok(Change::of_stay(ShortStay {
+    Ok(Ok(Change::of_stays(vec![ShortStay {
         version: VersionNumber(stay.version.0.saturating_add(1)),
         until,
         withdrawn: command.until.is_none(),
         provenance: work.provenance(),
         intake: None,
         ..stay
-    })))
+    }])))
 }
 
 /// What policy judges of a stay of which an office is told.
@@ -105,14 +146,14 @@ pub(crate) const fn told_of(place: &Place, day: CalendarDate) -> Resource<'_> {
 pub(crate) fn may_amend(
     work: &Work<'_>,
     command: &AmendStay,
-    guest: &PersonVersion,
+    guest: Option<&PersonVersion>,
     day: CalendarDate,
 ) -> Result<Result<(), Rejection>, ViewFault> {
     let stay = on_record(work, guest, command.stay)?;
     let place = stay.map(|stay| stay.place).unwrap_or_default();
     let allowed = work.allowed(&Resource::ShortStay {
         place: &place,
-        guest: Some(&guest.data),
+        guest: guest.map(|guest| guest.data.as_ref()),
         day,
     });
     Ok(allowed.map_err(|rejection| match rejection {
@@ -126,9 +167,12 @@ pub(crate) fn may_amend(
 /// The newest version of a stay: the person's own, or one that another record of the same person has.
 fn on_record(
     work: &Work<'_>,
-    guest: &PersonVersion,
+    guest: Option<&PersonVersion>,
     stay: StayId,
 ) -> Result<Option<ShortStay>, ViewFault> {
+    let Some(guest) = guest else {
+        return work.view.short_stay(ShortStay::NO_RECORD, stay);
+    };
     for person in guest.all_records() {
         if let Some(stay) = work.view.short_stay(person, stay)? {
             return Ok(Some(stay));

@@ -73,7 +73,8 @@ impl Registry {
                 absence: name == CommandName::EndAbsence,
             })),
             CommandName::NotifyStay => Command::NotifyStay(Box::new(NotifyStay {
-                pin,
+                guests: vec![banyan_domain::StayGuest::Pin(pin)],
+                host: None,
                 place: place(given.get("place").expect("place")),
                 arrived: moment(given.get("arrived").expect("arrived")),
                 until: date(given, "until"),
@@ -82,7 +83,7 @@ impl Registry {
             })),
             CommandName::AmendStay | CommandName::WithdrawStay => {
                 Command::AmendStay(Box::new(AmendStay {
-                    pin,
+                    pin: Some(pin),
                     stay: StayId(given.get("stay").expect("stay").parse().unwrap()),
                     until: (name == CommandName::AmendStay).then(|| date(given, "until")),
                     reason: reason(given),

@@ -165,6 +165,13 @@ pub(super) fn of(
                 effects.outside.extend(effect);
                 continue;
             }
+            // Only the stay's number was sent, so the officer must see whose it is.
+            Mutation::PutShortStay(after)
+                if after.passport.is_some() && after.version.get() > 1 =>
+            {
+                effects.visitor = Some(Box::new(banyan_wire::record::short_stay_to_wire(after)));
+                continue;
+            }
             Mutation::PutHousehold(after) => {
                 effects
                     .households

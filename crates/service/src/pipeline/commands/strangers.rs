@@ -76,6 +76,7 @@ pub(crate) fn subjects(
         Command::LinkPersons(it) if it.bond == RelationshipKind::Marriage => {
             whose.push(PersonRef::Pin(it.other))
         }
+        Command::NotifyStay(_) => whose.extend(command.others().copied().map(PersonRef::Pin)),
         Command::Duplicate(it) => whose.push(it.other),
         Command::AllotPin(it) => whose.extend(it.pin.map(PersonRef::Pin)),
         Command::RegisterHousehold(_) | Command::RequestMove(_) => {

@@ -71,6 +71,15 @@ pub(crate) async fn submit(
             &as_of,
         )
         .await?;
+        if let Some(v1::outcome::Result::Accepted(accepted)) = &judged.outcome.result
+            && accepted.effects.iter().any(|it| it.visitor.is_some())
+        {
+            let access = Access::new("DryRun", None, Vec::new()).with_passports(true);
+            service
+                .record_access(context, access, &as_of)
+                .await
+                .map(drop)?;
+        }
         return Ok(SubmitResponse {
             outcome: Some(judged.outcome),
             as_of: Some(as_of),
@@ -570,6 +579,7 @@ pub(crate) fn judge(
         }
         if matches!(envelope.command, Command::NotifyStay(_)) {
             accepted.stay = 0;
+            accepted.stays.clear();
         }
     }
     // One that would be new has no record to have been seen. The others have, whatever was said of them.

@@ -1,6 +1,6 @@
-//! Short stays: each has a person, and all its versions.
+//! Short stays: each has a person or a passport, and all its versions.
 
-use banyan_domain::{Counters, ViewFault};
+use banyan_domain::{Counters, ShortStay, ViewFault};
 
 use super::{Invariant, Run};
 use crate::state::records::Records;
@@ -34,6 +34,10 @@ impl<S: Records> StateView<S> {
                 }
                 if version.person.get() >= counters.next_person {
                     let what = format!("short stay {} belongs to no person", version.stay);
+                    run.found.breach(Invariant::HistoryIsGapless, None, what);
+                }
+                if (version.person == ShortStay::NO_RECORD) != version.passport.is_some() {
+                    let what = format!("short stay {} needs a person or a passport", version.stay);
                     run.found.breach(Invariant::HistoryIsGapless, None, what);
                 }
                 last = Some(here);

@@ -1,13 +1,28 @@
 //! Commands about where persons on record live.
 
+use banyan_domain::engine::Feature;
 use banyan_domain::{
-    AbsenceCase, AmendStay, CalendarDate, Command, DocumentKind, EndResidence, EndStay, Envelope,
-    JoinHousehold, LegalBasis, NewMember, NotifyStay, RegisterHousehold, RegisterStay, Relation,
-    RelationToHead, ResidenceEnding, StayId, Text, Timestamp,
+    AbsenceCase, AmendStay, CalendarDate, Command, CountryCode, DocumentKind, EndResidence,
+    EndStay, Envelope, JoinHousehold, LegalBasis, NewMember, NotifyStay, Passport, Pin,
+    RegisterHousehold, RegisterStay, Relation, RelationToHead, ResidenceEnding, StayGuest, StayId,
+    Text, Timestamp,
 };
 use rand::Rng as _;
 
 use super::Workload;
+
+/// One guest, or a list of both and a guest who has only a passport.
+fn guests(pin: Pin, other: Pin, is_list: bool) -> Vec<StayGuest> {
+    let visitor = StayGuest::Passport(Passport {
+        number: Passport::parse_number("19AB12345").unwrap(),
+        country: CountryCode::new("FR").unwrap(),
+        name: Text::new("Camille Roux").unwrap(),
+        birth_date: None,
+    });
+    let mut guests = vec![StayGuest::Pin(pin), visitor, StayGuest::Pin(other)];
+    guests.truncate(if is_list { 3 } else { 1 });
+    guests
+}
 
 impl Workload {
     /// Somebody is registered, alone or with others, for good or for a time, or is no more.
@@ -17,9 +32,15 @@ impl Workload {
         };
         let date = CalendarDate::new(2025, 12, 2).unwrap();
         let to_head = RelationToHead::new(Relation::Child, None).unwrap();
+        let features = banyan_domain::View::features(&self.model).unwrap();
+        let is_list = Feature::GuestLists.is_on(features) && pin.as_str() < other.as_str();
         let command = match self.rng.random_range(0..10) {
             8 => Command::NotifyStay(Box::new(NotifyStay {
-                pin,
+                guests: guests(pin, other, is_list),
+                host: is_list.then(|| banyan_domain::Host {
+                    name: Text::new("Nhà nghỉ Lam Giang").unwrap(),
+                    pin: Some(other),
+                }),
                 place: self.residence(),
                 arrived: Timestamp(self.time - self.rng.random_range(0..100_000_000)),
                 until: CalendarDate::in_viet_nam(Timestamp(self.time + 800_000_000)),
@@ -27,7 +48,7 @@ impl Workload {
                 reason: Text::new("thăm người thân").unwrap(),
             })),
             9 => Command::AmendStay(Box::new(AmendStay {
-                pin,
+                pin: (!is_list).then_some(pin),
                 stay: StayId(self.rng.random_range(1..4)),
                 until: self
                     .rng

@@ -128,6 +128,7 @@ pub(crate) fn stored_outcome() -> BoxedStrategy<StoredOutcome> {
                         stay: StayId(stay),
                         version,
                         late,
+                        others: (stay % 50) as u32,
                     },
                     judged,
                     position: Position { term: 3, index },

@@ -12,7 +12,7 @@ use proptest::option::of;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::{date, pin, place, text, version};
+use super::{date, guests, pin, place, text, version};
 
 fn to_head() -> BoxedStrategy<RelationToHead> {
     (select(&Relation::ALL[1..]), text())
@@ -37,9 +37,17 @@ pub(crate) fn residence() -> BoxedStrategy<Residence> {
 
 pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
     let days = (date(), date(), any::<bool>(), any::<bool>());
-    (place(), days, version())
+    (
+        place(),
+        days,
+        version(),
+        of(guests::passport()),
+        of(guests::host()),
+    )
         .prop_map(
-            |(place, (from, until, late, withdrawn), version)| ShortStay {
+            |(place, (from, until, late, withdrawn), version, passport, host)| ShortStay {
+                passport,
+                host,
                 person: version.person,
                 stay: StayId(version.provenance.position.term),
                 version: version.version,
@@ -174,19 +182,27 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
         }),
         (pin(), any::<bool>())
             .prop_map(|(pin, absence)| Command::EndStay(Box::new(EndStay { pin, absence }))),
-        (pin(), place(), 1_i64.., date(), of(1_i64..), text()).prop_map(
-            |(pin, place, arrived, until, told, reason)| {
+        (
+            guests::list(),
+            of(guests::host()),
+            place(),
+            1_i64..,
+            date(),
+            of(1_i64..),
+            text()
+        )
+            .prop_map(|(guests, host, place, arrived, until, told, reason)| {
                 Command::NotifyStay(Box::new(NotifyStay {
-                    pin,
+                    guests,
+                    host,
                     place,
                     arrived: Timestamp(arrived),
                     until,
                     told: told.map(Timestamp),
                     reason,
                 }))
-            }
-        ),
-        (pin(), 1_u64.., of(date()), text()).prop_map(|(pin, stay, until, reason)| {
+            }),
+        (of(pin()), 1_u64.., of(date()), text()).prop_map(|(pin, stay, until, reason)| {
             let stay = StayId(stay);
             Command::AmendStay(Box::new(AmendStay {
                 pin,
