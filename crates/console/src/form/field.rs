@@ -33,6 +33,8 @@ pub(crate) struct Field {
     sent_as: Option<String>,
     /// The number in it is that of the form's subject. Anybody else is read as a relative.
     names_subject: bool,
+    /// The review shows it in a table of the form's own, and not among the answers.
+    is_tabled: bool,
     /// For the heading of a section that can be folded: whether it starts open.
     pub(super) unfolded: Option<bool>,
     /// For the place of a past event: the field that holds its date.
@@ -90,6 +92,7 @@ impl Field {
             refusal: None,
             sent_as: None,
             names_subject: name == "pin",
+            is_tabled: false,
             unfolded: None,
             dated_by: None,
             shortcuts: String::new(),
@@ -200,6 +203,15 @@ impl Field {
         }
     }
 
+    /// For a row of a list of subjects, which the form's review note shows as a table.
+    pub(crate) fn in_subject_table(self) -> Self {
+        Self {
+            names_subject: true,
+            is_tabled: true,
+            ..self
+        }
+    }
+
     pub(crate) fn required(self) -> Self {
         Self {
             optional: false,
@@ -305,6 +317,7 @@ impl Field {
     pub(super) async fn answer(&self, page: &Page, input: &Input) -> String {
         let value = input.get(&self.name);
         match &self.control {
+            _ if self.is_tabled => String::new(),
             Control::Heading | Control::Hidden | Control::Button => String::new(),
             Control::Date => ui::date(input.date(&self.name).as_ref()),
             Control::Office => page.office_name(&page.office()),
