@@ -11,6 +11,7 @@ use banyan_wire::text::CodeList;
 use banyan_wire::v1;
 use maud::{Markup, html};
 
+use crate::places::Naming;
 use crate::{Page, relation, ui};
 
 /// A translated label and a value, which is empty if it is not recorded.
@@ -119,7 +120,7 @@ pub(crate) fn status(page: &Page, person: &v1::PersonVersion) -> Markup {
 
 /// Every recorded item.
 pub(crate) fn details(page: &Page, person: &v1::PersonVersion) -> Markup {
-    recorded(rows(page, person))
+    recorded(rows_as(Naming::Both, page, person))
 }
 
 pub(crate) fn recorded(rows: Vec<Row>) -> Markup {
@@ -128,6 +129,11 @@ pub(crate) fn recorded(rows: Vec<Row>) -> Markup {
 
 /// The same rows in the same order for every record.
 pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
+    rows_as(Naming::Today, page, person)
+}
+
+/// [`rows`] with a choice of units for addresses.
+pub(crate) fn rows_as(naming: Naming, page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
     let data = person.data.clone().unwrap_or_default();
     let death = person.death.as_ref().map(|death| {
         ui::join(
@@ -146,7 +152,7 @@ pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
     [
         head,
         personal(page, person, &data),
-        residence(page, person, &data),
+        section(page, person, &data, Section::Residence, naming),
         family(page, person, &data),
     ]
     .concat()
@@ -154,7 +160,9 @@ pub(crate) fn rows(page: &Page, person: &v1::PersonVersion) -> Vec<Row> {
 
 pub(crate) fn personal(page: &Page, person: &v1::PersonVersion, data: &v1::PersonData) -> Vec<Row> {
     let sections = [Section::Personal, Section::Origin];
-    sections.map(|it| section(page, person, data, it)).concat()
+    sections
+        .map(|it| section(page, person, data, it, Naming::Both))
+        .concat()
 }
 
 pub(crate) fn residence(
@@ -162,11 +170,11 @@ pub(crate) fn residence(
     person: &v1::PersonVersion,
     data: &v1::PersonData,
 ) -> Vec<Row> {
-    section(page, person, data, Section::Residence)
+    section(page, person, data, Section::Residence, Naming::Both)
 }
 
 pub(crate) fn family(page: &Page, person: &v1::PersonVersion, data: &v1::PersonData) -> Vec<Row> {
-    section(page, person, data, Section::Family)
+    section(page, person, data, Section::Family, Naming::Both)
 }
 
 /// The marital status, as exactly as the registry knows it.
@@ -186,6 +194,7 @@ fn section(
     person: &v1::PersonVersion,
     data: &v1::PersonData,
     section: Section,
+    naming: Naming,
 ) -> Vec<Row> {
     let (mut data, mut rows) = (data.clone(), Vec::new());
     let mut row = |name: &str, value| rows.push((page.t(&format!("field.{name}")), value));
@@ -206,31 +215,33 @@ fn section(
                     row(entry.part, entry.slot(&mut data).text());
                 }
             }
-            single => row(info.name, value(page, person, info, single)),
+            single => row(info.name, value(page, person, info, single, naming)),
         }
     }
     rows
 }
 
-fn value(page: &Page, person: &v1::PersonVersion, info: &FieldInfo, slot: Slot<'_>) -> String {
+fn value(
+    page: &Page,
+    person: &v1::PersonVersion,
+    info: &FieldInfo,
+    slot: Slot<'_>,
+    naming: Naming,
+) -> String {
+    let named = |place: Option<&v1::Place>| {
+        page.place_of_as(naming, person, PlaceOf::Field(info.field), place)
+    };
     match slot {
         Slot::Name(name) => ui::name(name.as_ref()),
         Slot::Date(date) => ui::date(date.as_ref()),
         Slot::Choice(..) => choice(page, info, &slot.text()),
         Slot::Code(code, list) => coded(page, list, code),
         Slot::Countries(codes) => ui::join(", ", codes.iter().map(|it| page.country(it))),
-        Slot::Place(place) => page.place_of(person, PlaceOf::Field(info.field), place.as_ref()),
+        Slot::Place(place) => named(place.as_ref()),
         Slot::Stay(Some(stay)) => {
             let period = period(page, stay.from.as_ref(), stay.until.as_ref());
             let case = word(page, stay.absence().as_str_name());
-            ui::join(
-                " · ",
-                [
-                    page.place_of(person, PlaceOf::Field(info.field), stay.place.as_ref()),
-                    period,
-                    case,
-                ],
-            )
+            ui::join(" · ", [named(stay.place.as_ref()), period, case])
         }
         Slot::Relative(relative) => related(page, &*relative),
         other => other.text(),

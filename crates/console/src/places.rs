@@ -1,25 +1,62 @@
 //! Names places on a page, each by the date on which it was recorded.
 
 use banyan_domain::units::{NamedPlace, PlaceOf};
-use banyan_domain::{AreaCode, CalendarDate};
+use banyan_domain::{AreaCode, CalendarDate, PersonField};
 use banyan_wire::person::{date_from_wire, place_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
 use crate::{Page, ui};
 
+/// Which units name a place that a reform has affected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Naming {
+    /// Today's, in list rows and reviews.
+    Today,
+    /// Today's and then the former ones, on a record.
+    Both,
+    /// The recorded ones and then today's. Documents name a birth, an origin or a death this way.
+    Recorded,
+}
+
+impl Naming {
+    /// Only addresses follow reforms.
+    pub(crate) const fn of(self, place: PlaceOf) -> Self {
+        use PersonField::{
+            CurrentResidence, PermanentResidence, TemporaryAbsence, TemporaryResidence,
+        };
+        match place {
+            PlaceOf::Field(
+                PermanentResidence | CurrentResidence | TemporaryResidence | TemporaryAbsence,
+            ) => self,
+            _ => Self::Recorded,
+        }
+    }
+}
+
 impl Page {
-    /// Formats a place that belongs to no record.
+    /// Formats an address that belongs to no record.
     pub(crate) fn place(&self, place: Option<&v1::Place>) -> String {
         self.dated_place(place, None)
     }
 
-    /// Formats a place as the registry will read it: by the units on the date of its document.
+    /// Formats an address as the registry will read it: by the units on the date of its document.
     pub(crate) fn dated_place(
         &self,
         place: Option<&v1::Place>,
         issued: Option<v1::Date>,
     ) -> String {
-        self.place_on(place, issued.and_then(|it| date_from_wire(&it, "").ok()))
+        self.dated_place_as(Naming::Today, place, issued)
+    }
+
+    /// [`Self::dated_place`] with a choice of units.
+    pub(crate) fn dated_place_as(
+        &self,
+        naming: Naming,
+        place: Option<&v1::Place>,
+        issued: Option<v1::Date>,
+    ) -> String {
+        let day = issued.and_then(|it| date_from_wire(&it, "").ok());
+        self.place_on(place, day, naming)
     }
 
     /// Formats the new address of a move request.
@@ -28,7 +65,11 @@ impl Page {
             .requested
             .as_ref()
             .map(|it| banyan_domain::Timestamp(it.time_ms));
-        self.place_on(request.place.as_ref(), time.map(CalendarDate::in_viet_nam))
+        self.place_on(
+            request.place.as_ref(),
+            time.map(CalendarDate::in_viet_nam),
+            Naming::Today,
+        )
     }
 
     /// Formats a place of a record.
@@ -38,9 +79,20 @@ impl Page {
         of: PlaceOf,
         place: Option<&v1::Place>,
     ) -> String {
+        self.place_of_as(Naming::Today, person, of, place)
+    }
+
+    /// [`Self::place_of`] with a choice of units for an address.
+    pub(crate) fn place_of_as(
+        &self,
+        naming: Naming,
+        person: &v1::PersonVersion,
+        of: PlaceOf,
+        place: Option<&v1::Place>,
+    ) -> String {
         let parsed = place.and_then(|it| place_from_wire(it, "").ok());
         match parsed.map_or(Ok(None), |it| self.service().place_date(person, of, &it)) {
-            Ok(day) => self.place_on(place, day),
+            Ok(day) => self.place_on(place, day, naming.of(of)),
             Err(detail) => self.error_text(&detail),
         }
     }
@@ -93,9 +145,14 @@ impl Page {
         )))
     }
 
-    fn place_on(&self, place: Option<&v1::Place>, day: Option<CalendarDate>) -> String {
+    fn place_on(
+        &self,
+        place: Option<&v1::Place>,
+        day: Option<CalendarDate>,
+        naming: Naming,
+    ) -> String {
         match (place, self.service().units()) {
-            (Some(place), Ok(units)) => ui::place(self.language, units.list(), place, day),
+            (Some(place), Ok(units)) => ui::place(self.language, units.list(), place, day, naming),
             (Some(_), Err(detail)) => self.error_text(&detail),
             (None, _) => String::new(),
         }

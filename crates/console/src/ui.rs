@@ -2,12 +2,13 @@
 
 use axum::response::{IntoResponse as _, Redirect, Response};
 use banyan_domain::units::NamedPlace;
-use banyan_domain::{CalendarDate, Timestamp, UnitsOn};
+use banyan_domain::{AreaCode, CalendarDate, Timestamp, UnitsOn};
 use banyan_wire::person::{date_to_wire, place_from_wire};
 use banyan_wire::v1;
 use maud::{Markup, Render, html};
 
 use crate::i18n::Language;
+use crate::places::Naming;
 
 /// Formats `dd/mm/yyyy`, or the year if nothing else is known.
 pub(crate) fn date(date: Option<&v1::Date>) -> String {
@@ -50,12 +51,14 @@ pub(crate) fn join(separator: &str, parts: impl IntoIterator<Item = impl Into<St
     parts.join(separator)
 }
 
-/// Formats an address as recorded on `day`, followed by today's units if they differ.
+/// Formats a place that was recorded on `day`. A split ward always keeps its recorded name, followed
+/// by its successors.
 pub(crate) fn place(
     language: Language,
     units: UnitsOn<'_>,
     place: &v1::Place,
     day: Option<CalendarDate>,
+    naming: Naming,
 ) -> String {
     let parsed = place_from_wire(place, "").unwrap_or_default();
     let named = NamedPlace::of(units, &parsed, day);
@@ -64,19 +67,34 @@ pub(crate) fn place(
     let unknown = codes
         .into_iter()
         .filter(|code| written.iter().all(|(unit, _)| unit.as_str() != *code));
-    let names = join(", ", written.iter().map(|(_, name)| *name));
+    let (unknown, names) = (join(", ", unknown), unit_names(written));
     let country = if parsed.is_abroad() {
         country(language, &place.country)
     } else {
         ""
     };
-    let text = join(", ", [&place.detail, &join(", ", unknown), &names, country]);
+    let under = |units: &str| join(", ", [place.detail.as_str(), &unknown, units, country]);
     let today = named.now(language.t("shell.or"));
     if today.is_empty() || today == names {
-        text
-    } else {
-        language.tf("shell.now_in", &[&text, &today])
+        return under(&names);
     }
+    if naming == Naming::Recorded || !named.successors.is_empty() {
+        return language.tf("shell.now_in", &[&under(&names), &today]);
+    }
+    let kept = written.iter().rev().zip(named.certain.iter().rev());
+    let kept = kept.take_while(|(then, now)| then == now).count();
+    let former = unit_names(&written[..written.len() - kept]);
+    // Without a ward, a former district is all that locates the address.
+    let has_ward = matches!(named.certain.first(), Some((AreaCode::Ward(_), _)));
+    if former.is_empty() || naming == Naming::Today && has_ward {
+        under(&today)
+    } else {
+        language.tf("shell.formerly", &[&under(&today), &former])
+    }
+}
+
+fn unit_names(units: &[(AreaCode, &str)]) -> String {
+    join(", ", units.iter().map(|(_, name)| *name))
 }
 
 /// Each country's code and name.
@@ -180,7 +198,13 @@ mod tests {
             ..Default::default()
         };
         assert_eq!(
-            place(Language::English, Units::first_list(), &written, None),
+            place(
+                Language::English,
+                Units::first_list(),
+                &written,
+                None,
+                Naming::Today
+            ),
             "Xóm 3, 99998, Nghệ An"
         );
     }

@@ -5,8 +5,10 @@ use std::io;
 use banyan_wire::v1;
 
 use crate::list::List;
+use crate::stays::{self, STAY_COLUMNS};
+use crate::unit_names::UnitNames;
 use crate::xml::Xml;
-use crate::{Households, Sheet, Source, Target};
+use crate::{Households, Sheet, Source, Target, Wording, row};
 
 /// A file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,8 +21,11 @@ pub enum Format {
 /// An export in progress. Pass each page to [`Self::learn`] and then to [`Self::add`].
 pub struct Export<W: Target> {
     format: Format,
+    /// It is a table of temporary residents.
+    has_stays: bool,
     output: Output<W>,
     households: Households,
+    units: UnitNames,
     /// Persons written.
     pub exported: u64,
     /// Persons that the format cannot hold.
@@ -30,61 +35,91 @@ pub struct Export<W: Target> {
 enum Output<W: Target> {
     Xml(Xml<W>),
     List(List<W>),
+    /// Temporary residents for clerks, with the columns and the order of the console's page.
+    Stays(Sheet<W>),
 }
 
 impl<W: Target> Export<W> {
-    /// Starts a file.
-    pub fn new(format: Format, file: W) -> io::Result<Self> {
-        let output = match format {
-            Format::Xml => Output::Xml(Xml::new(file)?),
-            Format::Csv => Output::List(List::new(|header| Sheet::csv(file, header))?),
-            Format::Xlsx => Output::List(List::new(|header| Sheet::xlsx(file, header))?),
+    /// Starts a file for the pages of this scan. XML has only one wording.
+    pub fn new(
+        format: Format,
+        wording: Wording,
+        scan: &v1::ScanPersonsRequest,
+        file: W,
+    ) -> io::Result<Self> {
+        let has_stays = scan.only == "temporary" && format != Format::Xml;
+        let sheet = match format {
+            Format::Xlsx => Sheet::<W>::xlsx,
+            Format::Csv | Format::Xml => Sheet::<W>::csv,
+        };
+        let output = if format == Format::Xml {
+            Output::Xml(Xml::new(file)?)
+        } else if has_stays && wording == Wording::Vietnamese {
+            let header = STAY_COLUMNS.map(|(_, heading)| heading.to_owned());
+            Output::Stays(sheet(file, &header)?)
+        } else {
+            Output::List(List::new(wording, has_stays, |header| sheet(file, header))?)
         };
         Ok(Self {
             format,
+            has_stays,
             output,
             households: Households::default(),
+            units: UnitNames::default(),
             exported: 0,
             omitted: 0,
         })
     }
 
-    /// Reads the unit names and households that these persons' rows need.
+    /// Reads the unit names and households that the rows of a page need.
     pub async fn learn<S: Source>(
         &mut self,
         source: &S,
-        persons: &[v1::PersonVersion],
+        page: &v1::ScanPersonsResponse,
         scan: &v1::ScanPersonsRequest,
     ) -> Result<(), S::Error> {
-        if let Output::List(list) = &mut self.output {
-            list.units.learn(source, persons).await?;
+        if self.format != Format::Xml {
+            let mut places = Vec::from_iter(page.persons.iter().flat_map(row::places));
+            places.extend(page.stays.iter().map(stays::place));
+            self.units.learn_places(source, &places).await?;
         }
-        for person in persons {
-            if can_hold(self.format, person) {
+        let has_households = !matches!(self.output, Output::Stays(_));
+        for person in &page.persons {
+            if has_households && can_hold(self.format, person) {
                 self.households.learn(source, person, scan).await?;
             }
         }
         Ok(())
     }
 
-    /// Writes persons.
-    pub fn add(&mut self, persons: &[v1::PersonVersion]) -> io::Result<()> {
-        for person in persons {
-            let Some(data) = person
-                .data
-                .as_ref()
-                .filter(|_| can_hold(self.format, person))
-            else {
+    /// Writes the persons of a page.
+    pub fn add(&mut self, page: &v1::ScanPersonsResponse) -> io::Result<()> {
+        let unknown = v1::Stay::default();
+        for (at, person) in page.persons.iter().enumerate() {
+            // A host ward lists its stays even when it may not read the rest of their records.
+            let is_held = self.has_stays || can_hold(self.format, person);
+            let Some(data) = person.data.as_ref().filter(|_| is_held) else {
                 self.omitted += 1;
                 continue;
             };
-            let data = &v1::PersonData {
-                household: self.households.of(person),
-                ..data.clone()
-            };
+            let household = self.households.of(person);
+            let (stay, units) = (page.stays.get(at).unwrap_or(&unknown), &self.units);
             match &mut self.output {
-                Output::Xml(xml) => xml.add(person, data)?,
-                Output::List(list) => list.add(person, data)?,
+                Output::Xml(xml) => {
+                    let data = v1::PersonData {
+                        household,
+                        ..data.clone()
+                    };
+                    xml.add(person, &data)?;
+                }
+                Output::List(list) => {
+                    let stay = self.has_stays.then_some(stay);
+                    list.add(person, household.unwrap_or_default(), stay, units)?;
+                }
+                Output::Stays(sheet) => sheet
+                    .add(&STAY_COLUMNS.map(|(column, _)| {
+                        column.cell(person, stay, units, Wording::Vietnamese)
+                    }))?,
             }
             self.exported += 1;
         }
@@ -96,6 +131,7 @@ impl<W: Target> Export<W> {
         match self.output {
             Output::Xml(xml) => xml.finish(self.exported, time_ms),
             Output::List(list) => list.finish(),
+            Output::Stays(sheet) => sheet.finish(),
         }
     }
 }

@@ -54,8 +54,12 @@ impl Households {
                 .await?
                 .residence
                 .unwrap_or_default();
-            self.members
-                .extend(residence.household.map(|it| (it.household_id, it.members)));
+            let mut number = String::new();
+            if let Some(household) = residence.household {
+                number = household.number;
+                self.members
+                    .insert(household.household_id, household.members);
+            }
             if is_surplus {
                 let stated = residence.on_form.map(|it| v1::Household {
                     head: None,
@@ -63,9 +67,10 @@ impl Households {
                     ..it
                 });
                 self.surplus.extend(stated.map(|it| (person.person_id, it)));
-            } else {
-                self.numbers
-                    .extend(residence.on_form.map(|it| (id, it.number)));
+            } else if !number.is_empty() {
+                self.numbers.insert(id, number);
+            } else if let Some(stated) = residence.on_form.filter(|it| !it.number.is_empty()) {
+                self.numbers.insert(id, stated.number);
             }
         }
         Ok(())
@@ -84,14 +89,10 @@ impl Households {
                 .or(self.surplus.get(&person.person_id))
                 .cloned();
         };
-        let stated = data.household.clone().unwrap_or_else(|| v1::Household {
-            number: self
-                .numbers
-                .get(&Self::id_of(person))
-                .cloned()
-                .unwrap_or_default(),
-            ..Default::default()
-        });
+        let mut stated = data.household.clone().unwrap_or_default();
+        if let Some(number) = self.numbers.get(&Self::id_of(person)) {
+            stated.number.clone_from(number);
+        }
         let head = members
             .iter()
             .find(|it| it.relation() == v1::Relation::Head && *it != own);

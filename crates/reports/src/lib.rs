@@ -5,18 +5,24 @@ mod export;
 mod households;
 mod list;
 mod month;
+mod order;
 mod row;
 mod sheet;
+mod stays;
 #[cfg(test)]
 mod tests;
 mod unit_names;
+mod wording;
 mod xml;
 
 use banyan_wire::v1;
 pub use export::{Export, Format};
 pub use households::Households;
 pub use month::{ORIGIN_COLUMNS, origin, parse_month};
+pub use order::{Seat, sort_by_household};
 pub use sheet::{Sheet, Target};
+pub use stays::{STAY_COLUMNS, StayColumn, host_text, stay_recorded_on};
+pub use wording::Wording;
 
 /// The reads that reports make besides their scan, on behalf of the user.
 pub trait Source: Sync {

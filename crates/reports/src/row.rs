@@ -1,18 +1,17 @@
 //! The columns of a resident list. Those that `banyan import` knows have its names.
 
 use banyan_domain::AreaCode;
-use banyan_wire::json::{date, full_name};
-use banyan_wire::text::{
-    CodeList, DEATH_KINDS, ETHNICITIES, MARITAL_STATUSES, RELATIONS, RELIGIONS, SEXES,
-};
+use banyan_wire::json::full_name;
+use banyan_wire::text::{CodeList, DEATH_KINDS, ETHNICITIES, MARITAL_STATUSES, RELIGIONS, SEXES};
 use banyan_wire::v1;
 
 use super::unit_names::UnitNames;
+use crate::{STAY_COLUMNS, Wording};
 
-/// Each column's name and value.
+/// Each column's key and value.
 #[derive(Default)]
 pub(crate) struct Row {
-    pub(crate) header: Vec<String>,
+    pub(crate) keys: Vec<String>,
     pub(crate) cells: Vec<String>,
 }
 
@@ -55,46 +54,49 @@ impl Row {
     pub(crate) fn of(
         person: &v1::PersonVersion,
         household: v1::Household,
+        stay: Option<&v1::Stay>,
         units: &UnitNames,
+        wording: Wording,
     ) -> Self {
         let data = person.data.clone().unwrap_or_default();
+        let [relation, relation_text] = wording.relation(&household, data.sex());
         let name = data.name.unwrap_or_default();
         let ([home, birth_place, area], death) = (places(person), person.death.as_ref());
         let mut row = Self::default();
         row.put("household_number", household.number);
-        row.put("household_relation", word(&RELATIONS, household.relation));
-        row.put("household_relation_text", household.relation_text);
+        row.put("household_relation", relation);
+        row.put("household_relation_text", relation_text);
         row.put("family_name", name.family);
         row.put("middle_name", name.middle);
         row.put("given_name", name.given);
         row.put("other_name", data.other_name);
-        row.put(
-            "birth_date",
-            data.birth_date.as_ref().map(date).unwrap_or_default(),
-        );
-        row.put("sex", word(&SEXES, data.sex));
+        row.put("birth_date", wording.date(data.birth_date));
+        row.put("sex", wording.word(&SEXES, data.sex));
         row.put("pin", &person.pin);
         row.put("cmnd", data.cmnd);
+        if wording == Wording::Vietnamese {
+            row.put("mobile", data.contact.unwrap_or_default().mobile);
+        }
         row.put("ethnicity", name_in(&ETHNICITIES, data.ethnicity));
         row.put("religion", name_in(&RELIGIONS, data.religion));
-        row.put("nationalities", data.nationalities.join(";"));
+        let countries = data.nationalities.iter().map(|it| wording.country(it));
+        row.put("nationalities", Vec::from_iter(countries).join(";"));
         row.put(
             "marital_status",
-            word(&MARITAL_STATUSES, data.marital_status),
+            wording.word(&MARITAL_STATUSES, data.marital_status),
         );
-        row.put_place("permanent", &home, units);
+        row.put_place("permanent", &home, units, wording);
         row.put("permanent_today", units.today(&home));
-        row.put_place("birth_registration", &birth_place, units);
+        row.put_place("birth_registration", &birth_place, units, wording);
         row.put_relative("father", data.father);
         row.put_relative("mother", data.mother);
         row.put_relative("spouse", data.spouse);
         row.put_relative("head", household.head);
         row.put(
             "death_kind",
-            word(&DEATH_KINDS, death.map_or(0, |death| death.kind)),
+            wording.word(&DEATH_KINDS, death.map_or(0, |death| death.kind)),
         );
-        let missing_since = death.and_then(|death| death.date.as_ref());
-        row.put("death_date", missing_since.map(date).unwrap_or_default());
+        row.put("death_date", wording.date(death.and_then(|it| it.date)));
         row.put("form_number", format!("R{}", person.person_id));
         let office = person.provenance.as_ref().map_or("", |it| &it.office);
         row.put("office", office);
@@ -102,15 +104,20 @@ impl Row {
         row.put("inferred", person.inferred.join(";"));
         let recorded = person.provenance.as_ref().map_or(0, |it| it.time_ms);
         row.put("record_version", format!("{}_{recorded}", person.version));
+        for (column, _) in STAY_COLUMNS {
+            if let Some((key, stay)) = column.key().zip(stay) {
+                row.put(key, column.cell(person, stay, units, wording));
+            }
+        }
         row
     }
 
     fn put(&mut self, column: impl Into<String>, value: impl Into<String>) {
-        self.header.push(column.into());
+        self.keys.push(column.into());
         self.cells.push(value.into());
     }
 
-    fn put_place(&mut self, prefix: &str, dated: &Dated, units: &UnitNames) {
+    fn put_place(&mut self, prefix: &str, dated: &Dated, units: &UnitNames, wording: Wording) {
         let place = &dated.0;
         self.put(format!("{prefix}_detail"), &place.detail);
         for (level, code) in [
@@ -121,7 +128,7 @@ impl Row {
             self.put(format!("{prefix}_{level}"), code);
             self.put(format!("{prefix}_{level}_name"), units.name(dated, code));
         }
-        self.put(format!("{prefix}_country"), &place.country);
+        self.put(format!("{prefix}_country"), wording.country(&place.country));
     }
 
     fn put_relative(&mut self, prefix: &str, relative: Option<v1::RelatedPerson>) {
@@ -130,11 +137,6 @@ impl Row {
         self.put(format!("{prefix}_full_name"), name.unwrap_or_default());
         self.put(format!("{prefix}_pin"), relative.pin);
     }
-}
-
-fn word(words: &[(&'static str, i32)], number: i32) -> &'static str {
-    let found = words.iter().find(|(_, known)| *known == number);
-    found.map_or("", |(word, _)| word)
 }
 
 /// Returns the name of a code, or the code if the list has none.

@@ -3,8 +3,9 @@
 use banyan_wire::v1::{self, Relation};
 use tempfile::NamedTempFile;
 
-use super::list::List;
-use super::sheet::Sheet;
+use crate::{Export, Format, Sheet, Wording};
+
+mod round_trip;
 
 fn resident(pin: &str, household: &str, relation: Relation, detail: &str) -> v1::PersonVersion {
     let data = v1::PersonData {
@@ -22,27 +23,78 @@ fn resident(pin: &str, household: &str, relation: Relation, detail: &str) -> v1:
     v1::PersonVersion {
         pin: pin.to_owned(),
         data: Some(data),
+        life_status: v1::LifeStatus::Alive.into(),
         ..Default::default()
     }
 }
 
 fn write(
-    sheet: fn(NamedTempFile, &[String]) -> std::io::Result<Sheet<NamedTempFile>>,
+    format: Format,
+    wording: Wording,
+    only: &str,
+    page: &v1::ScanPersonsResponse,
 ) -> NamedTempFile {
-    let mut list = List::new(|header| sheet(NamedTempFile::new()?, header)).unwrap();
-    for person in [
-        resident("001090000003", "10", Relation::Head, "=1+1"),
-        resident("001090000002", "9", Relation::Child, ""),
-        resident("001090000001", "9", Relation::Head, ""),
-    ] {
-        list.add(&person, person.data.as_ref().unwrap()).unwrap();
-    }
-    list.finish().unwrap()
+    let scan = v1::ScanPersonsRequest {
+        only: only.to_owned(),
+        ..Default::default()
+    };
+    let mut export = Export::new(format, wording, &scan, NamedTempFile::new().unwrap()).unwrap();
+    export.add(page).unwrap();
+    export.finish(0).unwrap()
+}
+
+fn residents(format: Format) -> NamedTempFile {
+    let page = v1::ScanPersonsResponse {
+        persons: vec![
+            resident("001090000003", "10", Relation::Head, "=1+1"),
+            resident("001090000002", "9", Relation::Child, ""),
+            resident("001090000001", "09", Relation::Head, ""),
+        ],
+        ..Default::default()
+    };
+    write(format, Wording::Keys, "", &page)
+}
+
+#[test]
+fn a_stay_is_exported_with_its_address_term_and_host_even_if_the_record_is_withheld() {
+    let day = |month| v1::Date {
+        year: 2026,
+        month,
+        day: 5,
+    };
+    let stay = v1::Stay {
+        place: Some(v1::Place {
+            detail: "Nhà trọ số 3".into(),
+            ..Default::default()
+        }),
+        since: Some(day(1)),
+        until: Some(day(9)),
+        host: Some(v1::StayHost {
+            name: "Lê Thị Hòa".into(),
+            pin: String::new(),
+        }),
+        ..Default::default()
+    };
+    let mut tenant = resident("001090000001", "", Relation::Unspecified, "");
+    tenant.withheld.push(Default::default());
+    let page = v1::ScanPersonsResponse {
+        persons: vec![tenant],
+        stays: vec![stay],
+        ..Default::default()
+    };
+    let text = |wording| {
+        let file = write(Format::Csv, wording, "temporary", &page);
+        std::io::read_to_string(file.reopen().unwrap()).unwrap()
+    };
+    let (keys, clerks) = (text(Wording::Keys), text(Wording::Vietnamese));
+    assert!(keys.contains("record_version,stay_address,stay_from,stay_until,stay_host"));
+    assert!(keys.contains("Nhà trọ số 3,2026-01-05,2026-09-05,Lê Thị Hòa"));
+    assert!(clerks.contains("001090000001,,,Nhà trọ số 3,05/01/2026,05/09/2026,Lê Thị Hòa,"));
 }
 
 #[test]
 fn a_csv_list_has_heads_first_and_no_formulas() {
-    let file = write(Sheet::csv);
+    let file = residents(Format::Csv);
     let rows = csv::Reader::from_path(file.path())
         .unwrap()
         .into_deserialize();
@@ -54,7 +106,7 @@ fn a_csv_list_has_heads_first_and_no_formulas() {
 
 #[test]
 fn a_workbook_holds_only_text() {
-    let mut book = zip::ZipArchive::new(write(Sheet::xlsx).reopen().unwrap()).unwrap();
+    let mut book = zip::ZipArchive::new(residents(Format::Xlsx).reopen().unwrap()).unwrap();
     let sheet = std::io::read_to_string(book.by_name("xl/worksheets/sheet1.xml").unwrap()).unwrap();
     assert!(sheet.contains("<t>001090000001</t>") && sheet.contains("<t>=1+1</t>"));
     assert!(!sheet.contains("<f>") && !sheet.contains("<v>"));

@@ -5,8 +5,8 @@ use std::collections::{BTreeSet, HashMap};
 use banyan_domain::AreaCode;
 use banyan_wire::v1;
 
-use crate::Source;
-use crate::row::{self, Dated};
+use crate::row::Dated;
+use crate::{Source, Wording};
 
 /// The most places that a node names in one answer.
 const PLACES_MAX: usize = 1000;
@@ -21,15 +21,6 @@ pub(crate) struct UnitNames(HashMap<Key, v1::PlaceUnits>);
 
 impl UnitNames {
     /// Asks for the units that are not known yet. Only their codes are sent.
-    pub(crate) async fn learn<S: Source>(
-        &mut self,
-        source: &S,
-        persons: &[v1::PersonVersion],
-    ) -> Result<(), S::Error> {
-        let places = Vec::from_iter(persons.iter().flat_map(row::places));
-        self.learn_places(source, &places).await
-    }
-
     pub(crate) async fn learn_places<S: Source>(
         &mut self,
         source: &S,
@@ -106,6 +97,29 @@ impl UnitNames {
             );
         }
         names.join(", ")
+    }
+
+    /// Returns a whole address under today's units. A split ward keeps its recorded name, followed
+    /// by its successors, and a unit that no list has is given by its code.
+    pub(crate) fn address(&self, dated: &Dated, wording: Wording) -> String {
+        let (place, today) = (&dated.0, self.today(dated));
+        let named = self.0.get(&key(dated));
+        let is_split = named.is_some_and(|it| !it.or_in.is_empty());
+        let mut parts = vec![place.detail.clone()];
+        let codes = [&place.ward, &place.district, &place.province].into_iter();
+        parts.extend(codes.filter(|it| self.name(dated, it).is_empty()).cloned());
+        if is_split {
+            let written = named.into_iter().flat_map(|it| it.written.iter().rev());
+            let written = Vec::from_iter(written.map(|it| it.name.as_str())).join(", ");
+            parts.push(format!("{written} (nay là {today})"));
+        } else {
+            parts.push(today);
+        }
+        if place.country != "VN" {
+            parts.push(wording.country(&place.country).to_owned());
+        }
+        parts.retain(|it| !it.is_empty());
+        parts.join(", ")
     }
 }
 

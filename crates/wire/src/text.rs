@@ -5,6 +5,7 @@
 
 mod codes;
 mod date;
+mod headings;
 mod words;
 
 use banyan_domain::FIELDS;
@@ -16,6 +17,7 @@ use crate::person::{Slot, slot};
 use crate::v1;
 pub use codes::{CodeList, ETHNICITIES, RELIGIONS, ethnicity_of_1979};
 pub use date::{YEARS, date, iso_date};
+pub use headings::{HEADINGS, heading_of, key_of};
 pub use words::*;
 
 /// The value that a birth registration takes for a field or part of this name, if it is not given.

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tempfile::NamedTempFile;
 
+use super::temporary::WhichStays;
 use crate::shell::as_of;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -31,6 +32,11 @@ pub(crate) struct Export {
     /// With --unit, export its temporary residents instead
     #[arg(long, requires = "unit")]
     temporary: bool,
+    #[command(flatten)]
+    stays: WhichStays,
+    /// Write a list for clerks: Vietnamese headings and values, and dates with the day first
+    #[arg(long)]
+    vietnamese: bool,
     /// File format [default: csv or xlsx if the name ends so, otherwise xml]
     #[arg(long, value_name = "FORMAT")]
     format: Option<Format>,
@@ -71,6 +77,13 @@ pub(crate) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         return Err(Failure::usage("a resident list needs --unit CODE")
             .with_advice("To export all persons as QCVN 109 XML, add --format xml."));
     }
+    let wording = match (export.vietnamese, format) {
+        (false, _) => reports::Wording::Keys,
+        (true, Format::Csv | Format::Xlsx) => reports::Wording::Vietnamese,
+        (true, Format::Xml) => {
+            return Err(Failure::usage("--vietnamese needs an .xlsx or .csv file"));
+        }
+    };
     let request = v1::ScanPersonsRequest {
         unit: export.unit.unwrap_or_default(),
         only: if export.temporary { "temporary" } else { "" }.to_owned(),
@@ -79,7 +92,7 @@ pub(crate) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         inferred: true,
         consistency: Some(export.read.freshness.consistency(false)?),
         purpose: export.read.purpose,
-        ..Default::default()
+        ..export.stays.request()?
     };
     let session = Session::open(global, Usual::Nobody)?;
     let mut scan = session
@@ -94,11 +107,12 @@ pub(crate) async fn run(global: &Global, export: Export) -> Result<Exit, Failure
         Format::Csv => reports::Format::Csv,
         Format::Xlsx => reports::Format::Xlsx,
     };
-    let (mut out, mut as_of) = (reports::Export::new(kind, file).map_err(cannot)?, None);
+    let mut out = reports::Export::new(kind, wording, &request, file).map_err(cannot)?;
+    let mut as_of = None;
     while let Some(page) = scan.next().await? {
+        out.learn(&session, &page.answer, &request).await?;
+        out.add(&page.answer).map_err(cannot)?;
         as_of = page.answer.as_of;
-        out.learn(&session, &page.answer.persons, &request).await?;
-        out.add(&page.answer.persons).map_err(cannot)?;
     }
     let (exported, omitted) = (out.exported, out.omitted);
     let time_ms = as_of.as_ref().map_or(0, |it| it.commit_time_ms);

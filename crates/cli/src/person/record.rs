@@ -133,7 +133,7 @@ fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
             &word(death.kind().as_str_name(), "DEATH_KIND_"),
             &death.date.as_ref().map(date).unwrap_or_default(),
         );
-        rows.place("  there", death.place.as_ref());
+        rows.past_place("  there", death.place.as_ref());
     }
     for link in &person.links {
         let (tie, text) = linked(link);
@@ -226,7 +226,8 @@ fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData, marriage_ended: v1:
             },
             choice @ Slot::Choice(..) => rows.row(title, &choice.text().replace('_', " ")),
             Slot::Code(code, list) => rows.row(title, &list.describe(code)),
-            Slot::Place(place) => rows.place(title, place.as_ref()),
+            Slot::Place(place) if info.section == Residence => rows.place(title, place.as_ref()),
+            Slot::Place(place) => rows.past_place(title, place.as_ref()),
             Slot::Stay(Some(stay)) => {
                 let is_away = info.field == PersonField::TemporaryAbsence;
                 let period = if is_away {
@@ -464,6 +465,13 @@ impl<'a> Rows<'a> {
     fn place(&mut self, label: &str, place: Option<&v1::Place>) {
         if let Some(place) = place {
             let told = self.units.describe(place);
+            self.row(label, &told);
+        }
+    }
+
+    fn past_place(&mut self, label: &str, place: Option<&v1::Place>) {
+        if let Some(place) = place {
+            let told = self.units.describe_past(place);
             self.row(label, &told);
         }
     }

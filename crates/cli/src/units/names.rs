@@ -151,34 +151,24 @@ impl Named {
         Self::of(session, places.into_iter().map(|it| (it.clone(), on))).await
     }
 
-    /// A place in words: address, ward, district, province, as they were called when it was written, and what they have become since. A code that no list has is shown
-    /// as it is.
+    /// An address under today's units, followed by the recorded ones that have changed. A split
+    /// ward keeps its recorded name, because nobody has said which successor has the address.
     pub(crate) fn describe(&self, place: &v1::Place) -> String {
-        let find = |place: &v1::Place| self.0.iter().find(|(known, _)| known == place);
-        let named = find(place).or_else(|| find(&codes(place)));
-        let none = v1::PlaceUnits::default();
-        let named = named.map_or(&none, |(_, named)| named);
-        let mut parts = Vec::new();
-        if !place.detail.is_empty() {
-            parts.push(place.detail.clone());
+        let named = self.units_of(place);
+        if !named.or_in.is_empty() || !has_changed(&named) {
+            return self.describe_past(place);
         }
-        // The smallest first, as people write them; those above are known, too, where only a ward was written.
-        parts.extend(named.written.iter().rev().map(|unit| unit.name.clone()));
-        let codes = [&place.ward, &place.district, &place.province];
-        let unknown = codes.into_iter().filter(|code| {
-            !code.is_empty() && !named.written.iter().any(|unit| unit.unit == **code)
-        });
-        parts.extend(unknown.map(|code| format!("[{code}]")));
-        if !matches!(place.country.as_str(), "" | "VN") {
-            parts.push(place.country.clone());
-        }
-        let mut told = parts.join(", ");
-        let names = |units: &[v1::Unit]| {
-            let names = units.iter().rev().map(|unit| unit.name.as_str());
-            names.collect::<Vec<_>>().join(", ")
-        };
-        let has_changed = |unit: &v1::Unit| !named.today.contains(unit);
-        if !named.today.is_empty() && named.written.iter().any(has_changed) {
+        let kept = named.written.iter().zip(&named.today);
+        let kept = kept.take_while(|(then, now)| then == now).count();
+        let (told, former) = (words(place, &named, &named.today), &named.written[kept..]);
+        format!("{told} (formerly: {})", names(former))
+    }
+
+    /// The place of a birth, an origin or a death under its recorded units, followed by today's.
+    pub(crate) fn describe_past(&self, place: &v1::Place) -> String {
+        let named = self.units_of(place);
+        let mut told = words(place, &named, &named.written);
+        if has_changed(&named) {
             told.push_str(&format!(" (today: {})", names(&named.today)));
         }
         if !named.or_in.is_empty() {
@@ -186,6 +176,36 @@ impl Named {
         }
         told
     }
+
+    fn units_of(&self, place: &v1::Place) -> v1::PlaceUnits {
+        let find = |place: &v1::Place| self.0.iter().find(|(known, _)| known == place);
+        let named = find(place).or_else(|| find(&codes(place)));
+        named.map(|(_, named)| named.clone()).unwrap_or_default()
+    }
+}
+
+fn has_changed(named: &v1::PlaceUnits) -> bool {
+    !named.today.is_empty() && named.written.iter().any(|it| !named.today.contains(it))
+}
+
+/// The names of units, smallest first.
+fn names(units: &[v1::Unit]) -> String {
+    Vec::from_iter(units.iter().rev().map(|unit| unit.name.as_str())).join(", ")
+}
+
+/// A place under these units. A code that no list has is shown as it is.
+fn words(place: &v1::Place, named: &v1::PlaceUnits, units: &[v1::Unit]) -> String {
+    let mut parts = vec![place.detail.clone(), names(units)];
+    let codes = [&place.ward, &place.district, &place.province];
+    let unknown = codes
+        .into_iter()
+        .filter(|code| !code.is_empty() && !named.written.iter().any(|unit| unit.unit == **code));
+    parts.extend(unknown.map(|code| format!("[{code}]")));
+    if place.country != "VN" {
+        parts.push(place.country.clone());
+    }
+    parts.retain(|it| !it.is_empty());
+    parts.join(", ")
 }
 
 /// The units that a place names, and nothing else.

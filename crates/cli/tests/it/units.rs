@@ -36,7 +36,7 @@ pub(crate) fn provinces_become_one(desk: &Desk, resident: &str) {
     let card = desk
         .types(&format!("echo {resident} | {card}"))
         .ends_with(0);
-    assert!(card.out.contains("(today: "), "{card:?}");
+    assert!(card.out.contains("(formerly: "), "{card:?}");
 }
 
 /// What the centre decides after that. Nobody of whom another test tells lives in Cà Mau.

@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use super::events::Draft;
 use super::{OFFICES, history, record};
 use crate::form::Field;
+use crate::places::Naming;
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 fn open_report(subject: &v1::PersonVersion) -> Option<&v1::Link> {
@@ -130,9 +131,9 @@ fn table(
     other: &v1::PersonVersion,
     first: &Markup,
 ) -> Markup {
-    let pairs = person::rows(page, one)
+    let pairs = person::rows_as(Naming::Both, page, one)
         .into_iter()
-        .zip(person::rows(page, other));
+        .zip(person::rows_as(Naming::Both, page, other));
     let rows = html! {
         (first)
         @for ((label, left), (_, right)) in pairs.filter(|(left, right)| !left.1.is_empty() || !right.1.is_empty()) {
@@ -159,9 +160,9 @@ fn table(
 
 /// Passes the values that disagree to the merge form, which offers a choice between them.
 fn conflicts(page: &Page, kept: &v1::PersonVersion, closed: &v1::PersonVersion) -> Markup {
-    let pairs = person::rows(page, kept)
+    let pairs = person::rows_as(Naming::Both, page, kept)
         .into_iter()
-        .zip(person::rows(page, closed));
+        .zip(person::rows_as(Naming::Both, page, closed));
     let field = |label| {
         // Both CMND numbers go on leading to the person.
         let mut fields = FIELDS.iter().filter(|it| it.field != PersonField::Cmnd);

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 
 use super::{OFFICES, family, record, reversal};
 use crate::person::{self, ByNumber, Row, word};
+use crate::places::Naming;
 use crate::{Input, Page, Reply, ui};
 
 /// Few enough that the largest records fit into one response.
@@ -240,7 +241,7 @@ fn rows(page: &Page, version: &v1::PersonVersion, linked: &ByNumber) -> Vec<Row>
         .findings
         .iter()
         .map(|finding| person::finding_text(page, finding));
-    let mut rows = person::rows(page, version);
+    let mut rows = person::rows_as(Naming::Both, page, version);
     rows.extend([
         (page.t("field.links"), ui::join("\n", links)),
         (page.t("field.findings"), ui::join("\n", findings)),

@@ -6,6 +6,7 @@ use banyan_wire::v1::{self, OutboxState, command::Kind};
 use super::jobs::JOBS;
 use super::{newborn, person_form, tenants};
 use crate::person::{self, Row, word};
+use crate::places::Naming;
 use crate::{Failure, Input, Page, outbox, ui};
 
 /// The form in which to enter an item again. It must be withdrawn, or both could take effect.
@@ -92,7 +93,7 @@ pub(crate) fn rows(page: &Page, command: &v1::Command) -> Vec<Row> {
             ("counter.death_date", ui::date(death.date.as_ref())),
             (
                 "counter.death_place",
-                page.dated_place(death.place.as_ref(), issued),
+                page.dated_place_as(Naming::Recorded, death.place.as_ref(), issued),
             ),
         ],
         Some(Kind::RegisterStay(it)) => vec![

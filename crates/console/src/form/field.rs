@@ -1,6 +1,7 @@
 //! Form fields: their controls, their notation checks and their answers on the review page.
 
-use banyan_domain::PersonRef;
+use banyan_domain::units::PlaceOf;
+use banyan_domain::{PersonField, PersonRef};
 use banyan_wire::person::date_from_wire;
 use banyan_wire::text::date;
 use banyan_wire::v1;
@@ -10,6 +11,7 @@ use super::finder::is_number;
 use super::former;
 use super::picker::{self, Extent};
 use crate::input::{ABROAD, is_under};
+use crate::places::Naming;
 use crate::{Input, Page, person, ui};
 
 /// A longer list is searched by typing.
@@ -319,7 +321,10 @@ impl Field {
                 let ticked = choices.iter().filter(|(it, _)| ticked.contains(it));
                 ui::join(", ", ticked.map(|(_, label)| label))
             }
-            Control::Place(_) => page.dated_place(
+            // An officer who chose a former ward must see it in the answer.
+            Control::Place(_) => page.dated_place_as(
+                PersonField::parse(&self.name)
+                    .map_or(Naming::Both, |it| Naming::Both.of(PlaceOf::Field(it))),
                 input.place(&self.name).as_ref(),
                 input.date("document.issued"),
             ),

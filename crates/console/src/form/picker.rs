@@ -204,7 +204,7 @@ fn ward_options(
         option value="" { "—" }
         @if let Some((district, ward)) = value.split_once('.').filter(|_| !listed.contains(value)) {
             @let place = v1::Place { province: province.into(), district: district.into(), ward: ward.into(), ..Default::default() };
-            option value=(value) selected { (ui::place(page.language, units, &place, None)) }
+            option value=(value) selected { (ui::place(page.language, units, &place, None, places::Naming::Recorded)) }
         }
         @for (district, wards) in &districts {
             @let wards = current_options(wards, &aliases, value);

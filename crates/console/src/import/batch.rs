@@ -23,6 +23,7 @@ use crate::counter::OFFICES;
 use crate::failure::is_temporary;
 use crate::form::own_place;
 use crate::page::accepted;
+use crate::places::Naming;
 use crate::{Console, Input, Page, Reply, layout, person, ui};
 
 /// Limits how long one workbook keeps other uploads waiting.
@@ -269,13 +270,18 @@ fn changes(
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
 ) -> Option<String> {
-    let rows = person::rows(page, before)
-        .into_iter()
-        .zip(person::rows(page, after));
-    let changed = rows.filter(|(old, new)| old != new);
+    let compare = |naming| {
+        let [old, new] = [before, after].map(|it| person::rows_as(naming, page, it));
+        Vec::from_iter(old.into_iter().zip(new).filter(|(old, new)| old != new))
+    };
+    // Former wards are shown only if nothing else differs.
+    let mut changed = compare(Naming::Today);
+    if changed.is_empty() {
+        changed = compare(Naming::Both);
+    }
     let or_dash = |text: String| if text.is_empty() { "—".into() } else { text };
     let texts =
-        Vec::from_iter(changed.map(|((label, old), (_, new))| {
+        Vec::from_iter(changed.into_iter().map(|((label, old), (_, new))| {
             format!("{label}: {} → {}", or_dash(old), or_dash(new))
         }));
     (!texts.is_empty()).then(|| page.tf(key, &[&texts.join("; ")]))

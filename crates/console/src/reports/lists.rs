@@ -2,16 +2,16 @@
 
 use axum::extract::Path;
 use banyan_domain::AreaCode;
-use banyan_reports::{Export, Format, Households};
+use banyan_reports::{Export, Format, Households, Seat, Wording, sort_by_household};
 use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::person::date_to_wire;
-use banyan_wire::v1::{self, ErrorDetail, ScanPersonsRequest};
+use banyan_wire::v1::{self, ErrorDetail, ScanPersonsRequest, StayFilter};
 use maud::html;
 
 use super::columns::{
-    self, ABSENCE, Column, Entry, FINDINGS, HEAD, HOME, LODGING, MISSING, NIGHTS, RELATION, Row,
-    STATUS, TEMPORARY,
+    self, ABSENCE, Column, Entry, FINDINGS, HEAD, HOME, HOST, IDENTITY, LODGING, MISSING, NIGHTS,
+    NUMBER, RELATION, Row, STATUS,
 };
 use super::scan::Scan;
 use super::{figures, frame};
@@ -21,7 +21,14 @@ use crate::form::Field;
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 const PAGE_SIZE: u32 = 50;
-const HOUSEHOLD: &[Column] = &[HEAD, RELATION, HOME];
+const HOUSEHOLD: &[Column] = &[NUMBER, HEAD, RELATION, HOME];
+/// The choices of temporary residences: the value in the form, its label and its filter.
+const STAYS: [(&str, &str, StayFilter); 4] = [
+    ("in_force", "report.stays_in_force", StayFilter::Unspecified),
+    ("ending", "report.stays_ending", StayFilter::Ending),
+    ("lapsed", "report.stays_lapsed", StayFilter::Lapsed),
+    ("coming", "report.stays_coming", StayFilter::Coming),
+];
 
 /// The name in URLs, the title, the scan's `only` filter and the columns after the identity.
 struct List(&'static str, &'static str, &'static str, &'static [Column]);
@@ -29,9 +36,9 @@ struct List(&'static str, &'static str, &'static str, &'static [Column]);
 #[rustfmt::skip]
 static LISTS: [List; 11] = [
     List("residents", "report.residents", "", HOUSEHOLD),
-    List("temporary", "report.temporary", "temporary", &[TEMPORARY, HOME]),
+    List("temporary", "report.temporary", "temporary", &[]),
     List("absent", "report.absent", "absent", &[ABSENCE, HOME]),
-    List("short-stays", "report.short_stays", "short_stays", &[LODGING, NIGHTS]),
+    List("short-stays", "report.short_stays", "short_stays", &[LODGING, HOST, NIGHTS]),
     List("unsettled", "report.unsettled", "unsettled", &[HOME]),
     List("incomplete", "map.incomplete", "incomplete", &[MISSING, HOME]),
     List("findings", "map.with_findings", "findings", &[FINDINGS, HOME]),
@@ -76,6 +83,17 @@ pub(super) async fn show(page: Page, Path(name): Path<String>, mut input: Input)
         "residents" => vec![unit, Field::text("household", "field.household_number")],
         "incomplete" => vec![unit, measures("report.missing", &counted.missing)],
         "findings" => vec![unit, measures("field.findings", &counted.findings)],
+        "temporary" => {
+            input.suggest("stays_on", ui::date(Some(&page.today())));
+            input.suggest("term", "in_force");
+            let choices =
+                STAYS.map(|(value, label, _)| (value.to_owned(), page.t(label).to_owned()));
+            vec![
+                unit,
+                Field::text("stays_on", "report.stays_on"),
+                Field::select("term", "report.stays", choices.into()),
+            ]
+        }
         "short-stays" => {
             input.suggest("stays_from", ui::date(Some(&page.today())));
             input.suggest("stays_until", ui::date(Some(&page.today())));
@@ -131,7 +149,20 @@ pub(super) async fn show(page: Page, Path(name): Path<String>, mut input: Input)
     .render(&page, &input, result))
 }
 
+/// The label and the filter of the chosen temporary residences.
+fn chosen_stays(input: &Input) -> Option<(&'static str, StayFilter)> {
+    let chosen = STAYS.iter().find(|(value, ..)| *value == input.get("term"));
+    chosen.map(|(_, label, filter)| (*label, *filter))
+}
+
 impl List {
+    fn columns(&self) -> Vec<Column> {
+        match self.0 {
+            "temporary" => columns::of_temporary_residents().into(),
+            _ => IDENTITY.iter().chain(self.3).copied().collect(),
+        }
+    }
+
     /// The length of the list, if the registry keeps a count of it.
     fn total(&self, input: &Input, counted: &v1::UnitQuality) -> Option<u64> {
         let mut named = counted.missing.iter().chain(&counted.findings);
@@ -167,6 +198,12 @@ impl List {
         if matches!(self.0, "incomplete" | "findings") && input.checked("only") {
             request.only = value("only");
         }
+        if self.0 == "temporary" {
+            let (_, stays) =
+                chosen_stays(input).ok_or_else(|| filter::invalid("term", "filter_choice"))?;
+            request.set_stays(stays);
+            request.stays_on = filter::day(input, "stays_on")?.map(date_to_wire);
+        }
         let days = [
             filter::day(input, "stays_from")?,
             filter::day(input, "stays_until")?,
@@ -189,7 +226,16 @@ impl List {
             download::format(input),
             input.number::<u32>("seen") as usize,
         );
-        let name = format!("{}-{}", self.0, input.get("unit"));
+        let mut name = format!("{}-{}", self.0, input.get("unit"));
+        let (stays, day) = (chosen_stays(input), request.stays_on.as_ref());
+        if let Some(day) = day {
+            // A file has no heading that would say which stays it holds.
+            name = format!(
+                "{name}-{}-{}",
+                input.get("term"),
+                banyan_wire::json::date(day)
+            );
+        }
         if format.is_some() || input.checked("whole") {
             download::check_size(page, total.unwrap_or(0) as usize)?;
         }
@@ -221,9 +267,9 @@ impl List {
         let size = Size::Records(rows.len());
         let render = || {
             if self.0 == "residents" {
-                rows.sort();
+                sort_by_household(&mut rows);
             }
-            columns::table(page, self.3, &rows, seen)
+            columns::table(page, &self.columns(), &rows, seen)
         };
         let table = page.compute(size, render).await;
         let last = seen + rows.len();
@@ -241,6 +287,8 @@ impl List {
                 &request.import_id,
                 input.get("province"),
                 &period,
+                stays.map_or("", |(label, _)| page.t(label)),
+                &ui::date(day),
             ],
         );
         let range = format!(
@@ -267,7 +315,7 @@ impl List {
         page: &Page,
         request: &ScanPersonsRequest,
         found: &v1::ScanPersonsResponse,
-    ) -> Result<Vec<Row>, ErrorDetail> {
+    ) -> Result<Vec<(Seat, Row)>, ErrorDetail> {
         let mut households = Households::default();
         if self.0 == "residents" {
             for person in &found.persons {
@@ -275,19 +323,33 @@ impl List {
             }
         }
         let describe = || {
+            let columns = self.columns();
             let rows = found.persons.iter().enumerate().filter_map(|(at, person)| {
                 let entry = Entry {
                     person,
                     data: person.data.as_ref()?,
                     missing: found.missing.get(at).map_or(&[], |it| &it.items),
                     stay: found.short_stays.get(at),
+                    term: found.stays.get(at),
                     households: &households,
                 };
-                Some(entry.row(page, self.3))
+                Some(entry.row(page, &columns))
             });
-            Vec::from_iter(rows)
+            let (nobody, no_data) = (v1::PersonVersion::default(), v1::PersonData::default());
+            let visitors = found.visitors.iter().map(|stay| {
+                let entry = Entry {
+                    person: &nobody,
+                    data: &no_data,
+                    missing: &[],
+                    stay: Some(stay),
+                    term: None,
+                    households: &households,
+                };
+                entry.row(page, &columns)
+            });
+            Vec::from_iter(rows.chain(visitors))
         };
-        let size = Size::Records(found.persons.len());
+        let size = Size::Records(found.persons.len() + found.visitors.len());
         Ok(page.compute(size, describe).await)
     }
 
@@ -295,7 +357,7 @@ impl List {
         &self,
         page: &Page,
         request: &ScanPersonsRequest,
-    ) -> Result<Vec<Row>, ErrorDetail> {
+    ) -> Result<Vec<(Seat, Row)>, ErrorDetail> {
         let (mut scan, mut rows) = (Scan::new(page, request), Vec::new());
         while let Some(found) = scan.next().await? {
             rows.extend(self.rows(page, request, &found).await?);
@@ -304,7 +366,8 @@ impl List {
         Ok(rows)
     }
 
-    /// Residents are exported with all the columns that an import reads.
+    /// Residents are exported with all the columns that an import reads: in Vietnamese for Excel,
+    /// and under their keys in CSV.
     async fn file(
         &self,
         page: &Page,
@@ -317,23 +380,35 @@ impl List {
                 .all(page, request)
                 .await?
                 .into_iter()
-                .map(|it| it.cells)
+                .map(|(_, row)| row.cells)
                 .collect();
-            return download::table(page, name, format, &columns::heads(self.3), rows, 0..0)
-                .await
-                .map(Output::File);
+            return download::table(
+                page,
+                name,
+                format,
+                &columns::heads(&self.columns()),
+                rows,
+                0..0,
+            )
+            .await
+            .map(Output::File);
         }
         let request = &ScanPersonsRequest {
             place_dates: format != Format::Xml,
             inferred: true,
             ..request.clone()
         };
-        let mut export = Export::new(format, download::File::default()).map_err(unwritable)?;
+        let wording = match format {
+            Format::Xlsx => Wording::Vietnamese,
+            Format::Csv | Format::Xml => Wording::Keys,
+        };
+        let file = download::File::default();
+        let mut export = Export::new(format, wording, request, file).map_err(unwritable)?;
         let (mut scan, mut time_ms) = (Scan::new(page, request), 0);
         while let Some(found) = scan.next().await? {
-            time_ms = found.as_of.map_or(0, |it| it.commit_time_ms);
-            export.learn(page, &found.persons, request).await?;
-            let add = move || export.add(&found.persons).map(|()| export);
+            time_ms = found.as_of.as_ref().map_or(0, |it| it.commit_time_ms);
+            export.learn(page, &found, request).await?;
+            let add = move || export.add(&found).map(|()| export);
             export = async { spawn_blocking(add).await? }
                 .await
                 .map_err(unwritable)?;

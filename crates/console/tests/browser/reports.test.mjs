@@ -69,8 +69,17 @@ test("offices list, print and download, and an auditor sees it", async (t) => {
     await inspectBoth(ward, "household");
     await ward.goto("/console/lists/temporary");
     assert.ok((await numbers(ward)).includes(lodger));
+    const heads = (await ward.locator(".report-list th").allTextContents()).slice(1);
+    const [header, ...rows] = (await download(ward)).trim().split(/\r?\n/);
+    assert.equal(header, heads.join(","));
+    const lastDay = day(90).split("-").reverse().join("/");
+    assert.match(rows.find((it) => it.includes(lodger)), RegExp(`"7, Phường .*${lastDay}`));
+    for (const [term, days, listed] of [["ending", 0, false], ["ending", 80, true], ["lapsed", 91, true]]) {
+      await ward.goto(`/console/lists/temporary?term=${term}&stays_on=${day(days)}`);
+      assert.equal((await numbers(ward)).includes(lodger), listed, `${term} in ${days} days`);
+    }
     await file(`stay end ${lodger}`);
-    await ward.reload();
+    await ward.goto("/console/lists/temporary");
     assert.ok(!(await numbers(ward)).includes(lodger));
     await follow(ward, "Short stays");
     assert.deepEqual(await numbers(ward), [guest]);

@@ -173,6 +173,48 @@ fn parts(text: &str) -> Vec<Part> {
     parts
 }
 
+/// A search for street addresses that have some words, in any order and spelling.
+pub struct AddressSearch {
+    /// Without the labels of a house and a street.
+    words: Vec<String>,
+    parts: Vec<Part>,
+}
+
+impl AddressSearch {
+    /// Prepares a search. A text without words matches nothing.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        let folded = folded_words(text);
+        let mut all = folded.split_whitespace();
+        // A last word labels nothing, as in "Xóm Dương".
+        let last = all.next_back();
+        let words = all.filter(|it| ![HOUSE, STREET].contains(it)).chain(last);
+        Self {
+            words: words.map(str::to_owned).collect(),
+            parts: parts(text),
+        }
+    }
+
+    /// Whether an address has every word. The number of a house does not match that of a hamlet.
+    #[must_use]
+    pub fn matches(&self, address: &str) -> bool {
+        let folded = folded_words(address);
+        let has = |word: &String| folded.split_whitespace().any(|it| it == word);
+        if self.words.is_empty() || !self.words.iter().all(has) {
+            return false;
+        }
+        let known = parts(address);
+        self.parts.iter().all(|wanted| {
+            let is_bare = wanted.label.is_empty() && wanted.is_numbered();
+            let is_unspecific = ["", HOUSE, STREET].contains(&wanted.label.as_str());
+            let fits =
+                |it: &Part| is_bare || it.label == wanted.label || is_unspecific && !it.is_hamlet();
+            let mut numbers = wanted.name.iter().filter(|it| is_number(it));
+            numbers.all(|number| known.iter().any(|it| fits(it) && it.name.contains(number)))
+        })
+    }
+}
+
 /// The parts of `new` that say something which `old` does not.
 fn additions<'a>(old: &[Part], new: &'a [Part]) -> Vec<&'a Part> {
     let is_new = |part: &&Part| !old.iter().any(|it| it.covers(part));
@@ -300,6 +342,31 @@ mod tests {
             ("Số 7, Xóm 3", "Số 3, Xóm 3", false),
         ] {
             assert_eq!(is_vaguer_address(old, new), is_vaguer, "{old}; {new}");
+        }
+    }
+
+    #[test]
+    fn a_search_matches_whole_words_in_any_order() {
+        let home = "Số 15 đường Phan Đình Phùng, Khối 1";
+        for (address, search, is_found) in [
+            (home, "15 phan dinh phung", true),
+            (home, "Phan Đình Phùng số 15", true),
+            (home, "khoi 01, SN 15", true),
+            (home, "phố Phùng Phan", true),
+            (home, "1 Phan Đình Phùng", false),
+            (home, "Phan Đình Phùng 1", false),
+            (home, "Khối 15", false),
+            (home, "15 Phan Bội Châu", false),
+            (home, "-", false),
+            ("15 Lê Lợi", "Số nhà 15 đường Lê Lợi", true),
+            ("12/3 Lê Lợi", "12/3", true),
+            ("12/3 Lê Lợi", "123 Lê Lợi", false),
+            ("Số 5 đường 3 tháng 2", "3 thang 2", true),
+            ("Tổ dân phố số 3", "TDP 3", true),
+            ("Xóm Đông", "Xóm Dương", false),
+        ] {
+            let found = AddressSearch::new(search).matches(address);
+            assert_eq!(found, is_found, "{address}; {search}");
         }
     }
 

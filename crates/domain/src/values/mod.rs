@@ -18,6 +18,6 @@ pub mod reasons;
 pub(crate) mod spelling;
 pub(crate) mod text;
 
-pub use address::{GROUP_WORDS, HAMLET_WORDS, STREET_WORDS, addresses_agree};
+pub use address::{AddressSearch, GROUP_WORDS, HAMLET_WORDS, STREET_WORDS, addresses_agree};
 pub use agreement::Agreement;
 pub use faults::{Argument, Fault, FaultReason, ReasonRow};

@@ -6,6 +6,7 @@ use std::io::BufRead;
 use banyan_domain::PersonField;
 use banyan_domain::values::FaultReason;
 use banyan_wire::csv::unescaped;
+use banyan_wire::text::key_of;
 use unicode_normalization::char::is_combining_mark;
 
 use super::list::VERSION_COLUMN;
@@ -29,6 +30,8 @@ const MARKS: [&str; 6] = ["x", "X", "1", "v", "✓", "×"];
 pub(super) struct Layout {
     /// The names in the header, and then the columns that are only supplied.
     pub(super) names: Vec<String>,
+    /// The same names, with keys in place of the Vietnamese headings of an export.
+    pub(super) keys: Vec<String>,
     pub(super) targets: Vec<Target>,
     supplied: Vec<(usize, String)>,
     /// The first column of each place that is supplied, wholly or in part.
@@ -86,6 +89,7 @@ impl Layout {
             is_corrections: names.iter().any(|name| REFUSAL.contains(&name.as_str())),
             lacks_nationality: !has(Column::Nationalities),
             takes_province_from_pin: !has(Column::BirthRegistrationProvince),
+            keys: names.iter().map(|it| key_of(it).to_owned()).collect(),
             names,
             targets,
         })
@@ -127,7 +131,7 @@ impl Layout {
 
     /// Whether the record is a row that `person export` wrote.
     pub(super) fn is_exported<R: BufRead>(&self, table: &Table<R>) -> bool {
-        let position = self.names.iter().position(|it| it == VERSION_COLUMN);
+        let position = self.keys.iter().position(|it| it == VERSION_COLUMN);
         let version = position.and_then(|at| table.loose_cells().nth(at));
         version.is_some_and(|it| !it.trim().is_empty())
     }
@@ -336,7 +340,7 @@ impl Layout {
             Target::Hamlet => Some(Column::PermanentProvince),
             Target::Column(column) if column.name().ends_with("_detail") => {
                 places::first_of(column).filter(|first| {
-                    self.names[index] != column.name()
+                    self.keys[index] != column.name()
                         || self.supplied_places.contains(first)
                         || self.is_corrections
                 })

@@ -10,6 +10,7 @@ use banyan_domain::residence::number::canonical;
 use banyan_domain::{PersonName, Pin, fold};
 use banyan_wire::field_names;
 use banyan_wire::json::full_name;
+use banyan_wire::text::key_of;
 use banyan_wire::v1::{self, RowKey, command::Kind};
 
 use super::{Column, Form, Reader, Row, RowFault, Settings, repair};
@@ -88,8 +89,9 @@ impl List {
         if self.terms.update {
             reader.for_update();
         }
-        self.version_column = reader.columns().position(|it| it.0 == VERSION_COLUMN);
-        self.inferred_column = reader.columns().position(|it| it.0 == INFERRED_COLUMN);
+        let position = |key: &str| reader.columns().position(|(name, _)| key_of(name) == key);
+        self.version_column = position(VERSION_COLUMN);
+        self.inferred_column = position(INFERRED_COLUMN);
         self.terms.head_inferred = !reader.columns().any(|it| it.1.starts_with("head"));
     }
 

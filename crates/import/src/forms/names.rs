@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use banyan_wire::text::key_of;
+
 use super::{COLUMNS, Column};
 use crate::values::{letters, same_words};
 
@@ -201,10 +203,12 @@ impl Target {
         if let Some(Self::FullName(_)) = name.strip_suffix(CONTINUED).and_then(Self::of_name) {
             return Some(Self::NameEnd);
         }
-        // An exported list has the names of units beside their codes.
+        // An exported list has the names of units beside their codes, and may describe a stay.
+        let name = key_of(name);
         let unit = name.strip_suffix("_name").and_then(Column::of_name);
         if name == "permanent_today"
             || name == "office_area_name"
+            || ["stay_address", "stay_from", "stay_until", "stay_host"].contains(&name)
             || name == super::list::VERSION_COLUMN
             || name == super::list::INFERRED_COLUMN
             || unit.is_some_and(Column::has_fixed_width)
@@ -272,6 +276,25 @@ impl Target {
             Self::BirthDateOf(sex) => Some(Self::BirthDateOf(other(sex))),
             Self::MarkOf(sex) => Some(Self::MarkOf(other(sex))),
             _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banyan_wire::text::HEADINGS;
+
+    use super::*;
+
+    #[test]
+    fn an_exports_headings_keep_the_meaning_that_they_have_in_other_lists() {
+        for (key, heading) in HEADINGS {
+            let target = Target::of_name(key).expect(key);
+            assert_eq!(Target::of_name(heading), Some(target), "{key}");
+            // Capitals bypass the export's table.
+            let usual = Target::of_name(&heading.to_ascii_uppercase());
+            assert!(usual.is_none_or(|it| it == target), "{key}");
+            assert!(usual.is_none() || !key.ends_with("_detail"), "{key}");
         }
     }
 }

@@ -555,7 +555,7 @@ impl<R: BufRead> Reader<R> {
             context.households.interrupt();
         }
         // An export names every head, so another row with the same number must not supply one.
-        if is_exported || self.is_update && layout.names.iter().any(|it| it == "permanent_today") {
+        if is_exported || self.is_update && layout.keys.iter().any(|it| it == "permanent_today") {
             household::drop_headless(&mut form, tally);
         }
         let own = origin::own_places(layout, &form);

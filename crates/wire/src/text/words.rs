@@ -97,6 +97,13 @@ const EVERYDAY: &[(&str, &str)] = &[
     ),
     ("head", "chủ hộ gia đình|ch"),
     ("spouse", "vợ/chồng|wife|husband"),
+    // An export writes these where a record does not say which of the usual words applies.
+    ("parent", "cha/mẹ"),
+    ("grandparent", "ông/bà"),
+    ("grandchild", "cháu nội/ngoại"),
+    ("sibling", "anh/chị/em"),
+    ("uncle_or_aunt", "bác/chú/cậu/cô/dì"),
+    ("nephew_or_niece", "cháu (con của anh, chị, em)"),
     (
         "parent",
         "cha đẻ|bố đẻ|mẹ đẻ|cha ruột|bố ruột|mẹ ruột|ba ruột|má|tía|father|mother",

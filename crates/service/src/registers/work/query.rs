@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::civil::household_number;
 use banyan_domain::law::policy::{Action, Denial, Resource, decide};
-use banyan_domain::values::FaultReason;
+use banyan_domain::residence::number::canonical;
+use banyan_domain::values::{AddressSearch, FaultReason};
 use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, fold};
 use banyan_wire::cards::given;
 use banyan_wire::text::is_digits;
@@ -27,6 +29,10 @@ pub(super) struct Query {
     pub(super) limit: usize,
     folded: String,
     mobile: Option<MobileNumber>,
+    /// The search as a household number.
+    household: String,
+    /// `None` for a number alone, which names no street.
+    address: Option<AddressSearch>,
 }
 
 impl Query {
@@ -63,6 +69,8 @@ impl Query {
             limit: faults.limit("limit", request.limit, 25, 100),
             folded: fold(&search),
             mobile: MobileNumber::parse(&search).ok(),
+            household: canonical(&search),
+            address: (!is_digits(&search)).then(|| AddressSearch::new(&search)),
             search,
         }
     }
@@ -89,11 +97,11 @@ impl Query {
         let is = |text: &str| !wanted.is_empty() && fold(text) == wanted;
         let has = |text: &str| !wanted.is_empty() && fold(text).contains(wanted);
         let at_home = || {
-            let household = data.household.as_ref().and_then(|it| it.number());
-            let street = &data.permanent_residence.detail;
+            let street = data.permanent_residence.detail.as_ref();
+            let address = self.address.as_ref().zip(street);
             self.mobile.is_some() && self.mobile == data.contact.mobile
-                || household.is_some_and(|it| is(it.as_str()))
-                || !is_digits(wanted) && street.iter().any(|it| has(it.as_str()))
+                || household_number(person).is_some_and(|it| canonical(it) == self.household)
+                || address.is_some_and(|(search, street)| search.matches(street.as_str()))
         };
         has(&data.name.full())
             || is(&person.whose().text())
