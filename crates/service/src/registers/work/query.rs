@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use banyan_domain::civil::household_number;
 use banyan_domain::law::policy::{Action, Denial, Resource, decide};
 use banyan_domain::residence::number::{canonical, household_id};
-use banyan_domain::values::FaultReason;
+use banyan_domain::values::{AddressSearch, FaultReason};
 use banyan_domain::{AreaCode, MobileNumber, Office, Role, Text, fold};
 use banyan_wire::cards::given;
 use banyan_wire::text::is_digits;
@@ -31,6 +31,8 @@ pub(super) struct Query {
     /// The search, read as a household number.
     number: String,
     mobile: Option<MobileNumber>,
+    /// `None` for a number alone, which names no street.
+    address: Option<AddressSearch>,
 }
 
 impl Query {
@@ -68,6 +70,7 @@ impl Query {
             folded: fold(&search),
             number: canonical(&search),
             mobile: MobileNumber::parse(&search).ok(),
+            address: (!is_digits(&search)).then(|| AddressSearch::new(&search)),
             search,
         }
     }
@@ -95,11 +98,12 @@ impl Query {
         let has = |text: &str| !wanted.is_empty() && fold(text).contains(wanted);
         let at_home = || {
             let household = person.residence.and_then(|it| it.household());
-            let street = &data.permanent_residence.detail;
+            let street = data.permanent_residence.detail.as_ref();
+            let address = self.address.as_ref().zip(street);
             self.mobile.is_some() && self.mobile == data.contact.mobile
                 || household_number(person).is_some_and(|it| canonical(it) == self.number)
                 || household.is_some() && household == household_id(&self.search)
-                || !is_digits(wanted) && street.iter().any(|it| has(it.as_str()))
+                || address.is_some_and(|(search, street)| search.matches(street.as_str()))
         };
         has(&data.name.full())
             || is(&person.whose().text())
