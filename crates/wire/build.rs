@@ -209,6 +209,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".banyan.v1.RegisterPerson.row")
         .boxed(".banyan.v1.Outcome.row")
         .boxed(".banyan.v1.PersonVersion.revision")
+        .boxed(".banyan.v1.PersonVersion.current_address")
         .boxed(".banyan.internal.v1.StoredPerson.revision")
         .boxed(".banyan.v1.QueryPersonRequest.claimed")
         .boxed(".banyan.internal.v1.FeedUpdate.change.put_subscription")

@@ -157,7 +157,11 @@ pub(crate) fn residence(
     person: &v1::PersonVersion,
     data: &v1::PersonData,
 ) -> Vec<Row> {
-    section(page, person, data, Section::Residence)
+    let mut data = data.clone();
+    if person.current_address.is_some() {
+        data.current_residence = person.known_address().cloned();
+    }
+    section(page, person, &data, Section::Residence)
 }
 
 pub(crate) fn family(page: &Page, person: &v1::PersonVersion, data: &v1::PersonData) -> Vec<Row> {

@@ -7,7 +7,7 @@ use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
 use banyan_wire::json::outbox::{OutboxItem, OutboxPage, Queued};
-use banyan_wire::json::residence::{Residence, Task};
+use banyan_wire::json::residence::{Residence, Stay, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
 use banyan_wire::json::{
@@ -180,6 +180,7 @@ shapes! {
     ScanPersonsResponse => PersonPage {
         persons: Vec<Person> = each(&it.persons, Person::of),
         tasks: Vec<Task> = each(&it.tasks, Task::of),
+        stays: Vec<Stay> = each(&it.stays, Stay::of),
         more: bool = !it.cursor.is_empty(),
         cursor: Option<String> = token(&it.cursor),
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),

@@ -164,7 +164,7 @@ pub(crate) fn is_known(name: &str) -> bool {
 
 /// The attributes that have a value.
 pub(crate) fn of(person: &v1::PersonVersion) -> Attributes {
-    let mut data = person.data.clone().unwrap_or_default();
+    let mut data = person.shown_data().unwrap_or_default();
     let stored = TABLE
         .iter()
         .map(|(name, entry)| (name.as_str(), get(&mut data, *entry)));

@@ -56,6 +56,7 @@ impl Request {
             number: Some(Number::Pin(uin.into())),
             consistency: self.consistency(),
             purpose: self.purpose(),
+            inferred: true,
             ..Default::default()
         }
     }

@@ -102,6 +102,10 @@ pub struct Person {
     /// The fields of `data` whose values no source has stated. Only if a look-up asks for them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     inferred: Vec<String>,
+    /// Where the person lives, by the stay or absence in force, if that is known and a look-up
+    /// asks for `inferred`. For an office, `data.current_residence` is only what is stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current_address: Option<Place>,
     /// The principal that this person acts as.
     #[serde(skip_serializing_if = "String::is_empty")]
     officer: String,
@@ -222,6 +226,7 @@ impl Person {
                 "LINK_ENDING_",
             )),
             inferred: person.inferred.clone(),
+            current_address: person.known_address().map(Place::of),
             officer: person.officer.clone(),
             findings: findings(&person.findings),
             withheld: person.withheld.clone(),

@@ -7,6 +7,7 @@ pub(crate) mod import;
 pub(crate) mod pin;
 pub(crate) mod record;
 mod source;
+pub(crate) mod temporary;
 
 use banyan_import::values::compact;
 use banyan_wire::v1;
@@ -26,6 +27,7 @@ use crate::shell::output::put;
 use crate::shell::read::{Past, Read, ReadHere, not_found};
 use crate::shell::session::{Session, Usual};
 use crate::units::names::Named;
+use banyan_wire::json::residence::Stay;
 use banyan_wire::json::{AsOf, Person};
 
 #[derive(Debug, Subcommand)]
@@ -95,9 +97,11 @@ pub(crate) struct Scan {
     /// With --unit, list persons whose ward was split and who may now live in the unit
     #[arg(long, requires = "unit")]
     unsettled: bool,
-    /// With --unit, list its temporary residents instead
+    /// With --unit, list its temporary residents of one day instead, with their stays
     #[arg(long, requires = "unit", conflicts_with_all = ["unsettled", "household"])]
     temporary: bool,
+    #[command(flatten)]
+    stays: temporary::WhichStays,
     /// Instead, list persons who need a new PIN (centre only)
     #[arg(long, conflicts_with_all = ["province", "unit"])]
     due: bool,
@@ -137,6 +141,9 @@ pub(super) struct Asked {
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Page {
     persons: Vec<Person>,
+    /// With `--temporary`: the stay of each person, in the same order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stays: Vec<Stay>,
     more: bool,
     as_of: Option<AsOf>,
 }
@@ -381,7 +388,7 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         page_size: arguments.page_size,
         consistency: Some(arguments.read.freshness.consistency(false)?),
         purpose: arguments.read.purpose,
-        ..v1::ScanPersonsRequest::default()
+        ..arguments.stays.request()?
     };
     let session = Session::open(global, Usual::Nobody)?;
     let mut scan = session
@@ -392,13 +399,16 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
     let mut as_of = None;
     while let Some(page) = scan.next().await? {
         let mut page = page.answer;
-        page.persons
-            .retain(|person| !arguments.findings || !person.findings.is_empty());
+        let is_shown = |it: &v1::PersonVersion| !arguments.findings || !it.findings.is_empty();
+        let mut persons = page.persons.iter();
+        page.stays.retain(|_| persons.next().is_some_and(is_shown));
+        page.persons.retain(is_shown);
         count += page.persons.len();
         as_of = page.as_of;
         if output.json {
             output.json_line(&Page {
                 persons: page.persons.iter().map(Person::of).collect(),
+                stays: page.stays.iter().map(Stay::of).collect(),
                 more: !page.cursor.is_empty(),
                 as_of: as_of.as_ref().map(AsOf::of),
             });
@@ -411,6 +421,8 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
                 lines.collect::<Vec<_>>().join("\n")
             });
             put(&record::list_with(&page.persons, "findings", findings));
+        } else if !page.stays.is_empty() {
+            put(&temporary::list(&session, &page).await);
         } else if !page.persons.is_empty() {
             put(&record::list(&page.persons));
         }

@@ -119,8 +119,8 @@ pub(crate) fn side_by_side(changes: &[Change], versions: [u32; 2]) -> String {
 fn items<'a>(person: &v1::PersonVersion, units: &'a Named) -> Rows<'a> {
     let mut rows = Rows::new(units);
     rows.row("number (PIN)", &called(person));
-    if let Some(data) = &person.data {
-        field_rows(&mut rows, data.clone(), person.marriage_ended());
+    if let Some(data) = person.shown_data() {
+        field_rows(&mut rows, data, person.marriage_ended());
     }
     let inferred = Vec::from_iter(person.inferred.iter().map(|it| label(it)));
     rows.row("only inferred", &inferred.join(", "));
@@ -209,6 +209,7 @@ fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = (&'static str, 
     let fields = FIELDS.iter().map(|it| it.name).chain(["death"]);
     fields
         .zip(places.chain(death))
+        .chain([("current_address", person.known_address().cloned())])
         .filter_map(|(field, place)| Some((field, place?)))
 }
 

@@ -53,7 +53,7 @@ async fn read(
     let (pin, purpose) = (person::number(subject), page.purpose());
     let request = v1::GetPersonRequest {
         place_dates: false,
-        inferred: false,
+        inferred: true,
         number: Some(v1::get_person_request::Number::Pin(pin.clone())),
         purpose: purpose.clone(),
         known_at_ms,

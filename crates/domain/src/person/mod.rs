@@ -19,10 +19,12 @@ pub use readers::lists::{
 };
 pub use state::past::Past;
 pub use state::reading::certainty::{Certainty, Inference, inferred};
+pub use state::reading::current::current_address;
 pub use state::reading::marriage::unlinked::{
     UnlinkedEnd, UnlinkedMarriage, Wedding, unlinked_marriage,
 };
 pub use state::reading::{
     Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
 };
+pub use state::stays::{HeldStay, StayFilter, Stays};
 pub use timeline::all_data;

@@ -14,6 +14,7 @@ mod feeds;
 pub(crate) mod lists;
 mod papers;
 mod past;
+mod register;
 mod reversals;
 mod town;
 mod twins;
@@ -131,6 +132,7 @@ struct History {
     counts: Counts,
     feeds: feeds::Feeds,
     papers: papers::Papers,
+    register: register::Recount,
     verdict: Verdict,
     steps: Vec<Step>,
     /// Every block that was sent, including reversals.
@@ -287,6 +289,8 @@ impl History {
             self.entries.note(command, &self.town, &town, verdict);
             self.entries.follow_amendments(view, &self.town, &town);
         }
+        self.register
+            .note(command.as_ref(), view, [&self.town, &town]);
         self.papers
             .check(command.as_ref(), view, [&self.town, &town], verdict);
         if verdict.applies && !town.records.is_empty() && verdict.step + 1 >= self.checks_from {
@@ -309,6 +313,7 @@ impl History {
                 past::check(view, &town, today, true, verdict);
                 lists::check(view, &town, verdict);
                 claims::check(view, &town, today, verdict);
+                self.register.check(view, &town, today, verdict);
             }
             if let Some(law) = command.and_then(|it| forbids_arrival(&it, &self.town, &town, today))
             {

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use banyan_domain::person::{Certainty, Inference, Reading, card_residence, read, read_for_office};
+use banyan_domain::person::{
+    Certainty, Inference, Reading, Stays, card_residence, read, read_for_office,
+};
 use banyan_domain::*;
 
 use crate::fixtures::{NOON, day, death_of, link_of, named, person, province, registration, today};
@@ -220,6 +222,59 @@ fn a_card_has_the_permanent_then_the_temporary_then_the_current_residence() {
     }
     data.permanent_residence = province("40");
     assert_eq!(card_residence(&data, on).unwrap().1, &province("40"));
+}
+
+#[test]
+fn the_current_address_follows_a_stay_and_forgets_its_stale_copy() {
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let (from, until) = (day("2019-01-01"), day("2019-12-31"));
+    let tenant = office.form(PersonData {
+        permanent_residence: province("40"),
+        current_residence: province("01"),
+        temporary_residence: TemporaryStay::new(province("01"), Some(from), Some(until)).ok(),
+        ..man("Lò Văn An", "1990")
+    });
+    let address = |office: &Office, on| {
+        office
+            .read(tenant, on)
+            .record
+            .data
+            .current_residence
+            .clone()
+    };
+    assert_eq!(address(&office, until), province("01"));
+    assert_eq!(address(&office, until.next()), province("40"));
+
+    // Sending the derived address back does not store it, but another one is stated.
+    office.correct(tenant, None, |data| {
+        data.current_residence = province("40");
+        data.native_place = province("42");
+    });
+    assert_eq!(office.stored(tenant).data.current_residence, province("01"));
+    office.correct(tenant, None, |data| data.current_residence = province("79"));
+    assert_eq!(address(&office, today()), province("79"));
+}
+
+#[test]
+fn the_register_of_a_day_tells_coming_ending_and_lapsed_stays_apart() {
+    use banyan_domain::person::StayFilter::{Coming, Ending, InForce, Lapsed};
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let (from, until) = (day("2019-01-01"), day("2019-12-31"));
+    let tenant = office.form(PersonData {
+        temporary_residence: TemporaryStay::new(province("01"), Some(from), Some(until)).ok(),
+        ..man("Lò Văn An", "1990")
+    });
+    let stays = Stays::of(&office.0.view, &office.stored(tenant)).unwrap();
+    for (on, expected) in [
+        ("2018-12-31", vec![Coming]),
+        ("2019-11-30", vec![InForce]),
+        ("2019-12-01", vec![InForce, Ending]),
+        ("2020-01-01", vec![Lapsed]),
+    ] {
+        let mut filters = vec![Coming, InForce, Ending, Lapsed];
+        filters.retain(|it| stays.listed(day(on), *it, |_| true).is_some());
+        assert_eq!(filters, expected, "{on}");
+    }
 }
 
 /// A head, and the wife and son of whom a list gives only their relation to him.

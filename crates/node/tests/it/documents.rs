@@ -147,6 +147,11 @@ fn a_document_without_the_details_of_relatives_and_stays_still_verifies() {
             value: it["value"].as_str().unwrap().into(),
         }));
         facts.retain(|it| is_old(&it.name));
+        // It gave the stored current address, which is a copy of the home.
+        if let Some(current) = facts.iter_mut().find(|it| it.name == "current_residence") {
+            assert_eq!(current.value.contains("2 Thử"), *pin == mother);
+            current.value = fact(&issued, "permanent_residence").unwrap().into();
+        }
         let mut claims = keys
             .verify(issued["code"].as_str().unwrap())
             .unwrap()

@@ -68,7 +68,13 @@ async fn correct(request: &Request, record: &v1::PersonVersion, identity: &Ident
             "differs from the record, and an identity cannot change it",
         ));
     }
-    let data = attributes::apply(record.data.clone().unwrap_or_default(), given)?;
+    let (stored, shown) = (record.data.clone().unwrap_or_default(), record.shown_data());
+    let address = stored.current_residence.clone();
+    let mut data = attributes::apply(stored, given)?;
+    // An identity that repeats the derived address does not state it.
+    if shown.is_some_and(|it| it.current_residence == data.current_residence) {
+        data.current_residence = address;
+    }
     let normal = person_data_from_wire(&data, "biographicData")
         .map_err(|faults| v1::ErrorDetail::invalid_fields(&faults))?;
     if record.data != Some(person_data_to_wire(&normal)) {

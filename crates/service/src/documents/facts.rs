@@ -215,11 +215,21 @@ impl Gatherer<'_> {
                 "native_place",
                 self.place(PlaceOf::Field(PersonField::NativePlace))?,
             ),
-            (
-                "current_residence",
-                self.place(PlaceOf::Field(PersonField::CurrentResidence))?,
-            ),
         ]);
+        // Documents without marks were issued below feature level 5, with the stored address.
+        let is_derived =
+            self.stated.has_marks && Feature::CurrentAddress.is_on(self.view.features()?);
+        let source = if is_derived {
+            &self.reading.record
+        } else {
+            person
+        };
+        let current = Places::of(self.view, self.units, source)
+            .certified(PlaceOf::Field(PersonField::CurrentResidence))?;
+        if is_derived && !current.is_empty() && self.reading.doubts("current_residence") {
+            self.marks.push(("current_residence", UNDER_REVIEW));
+        }
+        self.set("current_residence", current);
         if self.reading.registered_home().is_some() {
             self.set(
                 "permanent_residence",

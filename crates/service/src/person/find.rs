@@ -12,7 +12,7 @@ use banyan_wire::person;
 use banyan_wire::v1::{self, ErrorDetail, FindPersonsRequest, FindPersonsResponse};
 
 use crate::cluster::upgrade::check_enabled;
-use crate::person::reading::for_office;
+use crate::person::reading::{current_to_wire, for_office};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::{is_successor, judge, judge_look_up};
@@ -75,7 +75,12 @@ pub(crate) async fn find_persons(
     let today = service.reading_day(&reading);
     for (Likeness { form, how }, person) in &found {
         let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
-        let shown = reading.read(|view| for_office(view, person, fields, today))?;
+        let mut shown = reading.read(|view| for_office(view, person, fields, today))?;
+        // An adapter that searches by claims shows the address with which they are compared.
+        if context.comparison.is_some() && fields == Fields::All {
+            let place = reading.read(|view| current_to_wire(view, person, today))?;
+            shown.current_address = Some(place);
+        }
         response.persons.push(shown);
         response
             .matches

@@ -19,7 +19,7 @@ use banyan_wire::v1::{
     self, ErrorDetail, GetHistoryRequest, GetHistoryResponse, GetPersonRequest, GetPersonResponse,
 };
 
-use super::reading::{for_citizen, for_office, inferred_fields};
+use super::reading::{current_to_wire, for_citizen, for_office, inferred_fields};
 use crate::mistakes::amendments::{Amendments, is_amendable};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::long_work::Size;
@@ -122,6 +122,12 @@ pub(crate) async fn get_person(
     let known_on = (request.known_at_ms != 0).then(|| CalendarDate::in_viet_nam(then));
     let past = true_on.or(known_on);
     let day = past.unwrap_or_else(|| service.reading_day(&reading));
+    let current_address = match &shown {
+        Some((person, Fields::All)) if request.inferred => {
+            Some(reading.read(|view| current_to_wire(view, person, day))?)
+        }
+        _ => None,
+    };
     let is_own = past.is_none() && context.actor().citizen().is_some();
     if let (Some(comparison), Some((person, fields))) = (&context.comparison, &shown) {
         reading.read(|view| comparison.for_office(view, person, *fields, day, !is_own))?;
@@ -138,6 +144,7 @@ pub(crate) async fn get_person(
         person: shown.map(|it| v1::PersonVersion {
             place_dates,
             inferred,
+            current_address,
             ..it
         }),
         as_of,

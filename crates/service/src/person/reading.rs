@@ -1,10 +1,10 @@
 //! Records as offices and citizens are shown them. Histories show what is stored instead.
 
 use banyan_domain::law::policy::Fields;
-use banyan_domain::person::{inferred, read, read_for_office};
+use banyan_domain::person::{current_address, inferred, read, read_for_office};
 use banyan_domain::{CalendarDate, LinkEnd, PersonVersion, Timestamp, ViewFault};
 use banyan_storage::ReadView;
-use banyan_wire::person::with_fields;
+use banyan_wire::person::{place_to_wire, with_fields};
 use banyan_wire::v1;
 
 use crate::Service;
@@ -48,6 +48,17 @@ pub(super) fn inferred_fields(
 ) -> Result<Vec<String>, ViewFault> {
     let fields = inferred(view, stored)?.into_iter();
     Ok(fields.map(|(field, _)| field.info().name.into()).collect())
+}
+
+/// The derived current address, which is empty if it is unknown. An office gets it beside the
+/// stored data, which it may send back in a correction.
+pub(crate) fn current_to_wire(
+    view: &ReadView,
+    stored: &PersonVersion,
+    day: CalendarDate,
+) -> Result<Box<v1::Place>, ViewFault> {
+    let (place, _) = current_address(view, stored, day)?;
+    Ok(Box::new(place_to_wire(&place).unwrap_or_default()))
 }
 
 fn to_wire(record: &PersonVersion, marriage_end: Option<LinkEnd>) -> v1::PersonVersion {

@@ -16,7 +16,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::record::short_stay_to_wire;
 use banyan_wire::v1::{
     ErrorDetail, MissingItems, PersonVersion, ScanPersonsRequest, ScanPersonsResponse, ShortStay,
-    Task, UpdateEntry,
+    Stay, Task, UpdateEntry,
 };
 use bytes::Bytes;
 
@@ -25,11 +25,12 @@ use super::scope::{Scope, Stand};
 use super::selection::{Selection, missing_items};
 use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::cluster::upgrade::check_enabled;
-use crate::person::reading::{for_office, inferred_fields};
+use crate::person::reading::{current_to_wire, for_office, inferred_fields};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{ResponseBudget, denied};
 use crate::pipeline::validation::{Faults, incomplete};
+use crate::residence::register::{self, Register};
 use crate::{CallContext, Service, ServiceParts};
 
 /// Persons that a page goes through where the caller names no page size.
@@ -95,6 +96,7 @@ struct Scan {
     reading: ReadSnapshot,
     scope: Scope,
     only: Option<Selection>,
+    register: Option<Register>,
     resumable: bool,
     place_dates: bool,
     inferred: bool,
@@ -107,6 +109,8 @@ struct Page {
     persons: Vec<PersonVersion>,
     /// Of a scan of tasks: one for each person.
     tasks: Vec<Task>,
+    /// Of a scan of temporary residents: one for each person.
+    stays: Vec<Stay>,
     short_stays: Vec<ShortStay>,
     missing: Vec<MissingItems>,
     update_entries: Vec<UpdateEntry>,
@@ -148,6 +152,7 @@ async fn begin_scan(
     let only = faults
         .take("only", Selection::parse(&request.only))
         .flatten();
+    let register = Register::parse(request, &mut faults);
     let resumable = request.resumable;
     let after = scope
         .as_ref()
@@ -197,6 +202,7 @@ async fn begin_scan(
         inferred: request.inferred,
         today: service.reading_day(&reading),
         only,
+        register,
         resumable,
         reading,
         scope,
@@ -221,6 +227,7 @@ async fn begin_scan(
         cursor,
         as_of: Some(as_of),
         tasks: page.tasks,
+        stays: page.stays,
         resume: resume.unwrap_or_default().into(),
         short_stays: page.short_stays,
         missing: page.missing,
@@ -260,6 +267,7 @@ async fn go_on_with_scan(
         cursor: next.map_or_else(Bytes::new, |_| encode_cursor(service, *id, page + 1)),
         as_of: Some(service.page_as_of(&scan.reading)),
         tasks: read.tasks,
+        stays: read.stays,
         resume: Bytes::new(),
         short_stays: read.short_stays,
         missing: read.missing,
@@ -348,7 +356,17 @@ impl Page {
                     // `resume` must not reveal the PIN of a record that the caller cannot list.
                     may_end =
                         !scan.resumable || judged.is_ok() || !matches!(stand, Stand::Number(_));
+                    let stay = match (&scan.register, stand) {
+                        (Some(register), Stand::Guest(entry)) if belongs && !page.more => register
+                            .stay(view, units, scan.today, entry, &person)
+                            .unwrap_or_else(|it| {
+                                fault = Some(it);
+                                None
+                            }),
+                        _ => None,
+                    };
                     if let Ok(fields) = judged
+                        && (scan.register.is_none() || stay.is_some())
                         && scan.only.is_none_or(|it| it.includes(&person))
                         && belongs
                         && is_listed
@@ -373,6 +391,10 @@ impl Page {
                                 Ok(names) => shown.inferred = names,
                                 Err(it) => fault = Some(it),
                             }
+                            match current_to_wire(view, &person, scan.today) {
+                                Ok(place) => shown.current_address = Some(place),
+                                Err(it) => fault = Some(it),
+                            }
                         }
                         page.more = page.persons.len() == scan.page_size || !room.takes(&shown);
                         if !page.more {
@@ -392,6 +414,7 @@ impl Page {
                                 Err(it) => fault = Some(it),
                             }
                             page.tasks.extend(stand.task());
+                            page.stays.extend(stay.map(|it| register::row(&it, fields)));
                             page.ids.push(person.person);
                             page.missing.extend(scan.only.map(|_| match fields {
                                 Fields::All => missing_items(&person),
@@ -460,6 +483,8 @@ fn further_page(request: &ScanPersonsRequest) -> Result<Cursor, ErrorDetail> {
         ("household", !request.household.is_empty()),
         ("due", request.due),
         ("only", !request.only.is_empty()),
+        ("stays_on", request.stays_on.is_some()),
+        ("stays", request.stays != 0),
         ("place_dates", request.place_dates),
         ("inferred", request.inferred),
         ("resumable", request.resumable),

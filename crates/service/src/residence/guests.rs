@@ -6,10 +6,9 @@ use std::sync::OnceLock;
 use banyan_domain::units::Area;
 use banyan_domain::values::Fault;
 use banyan_domain::{
-    AreaCode, CalendarDate, LifeStatus, Locality, PersonVersion, Timestamp, UnitsOn, View as _,
-    ViewFault,
+    AreaCode, CalendarDate, Locality, PersonVersion, Timestamp, UnitsOn, View as _, ViewFault,
 };
-use banyan_storage::{Guest, ReadView};
+use banyan_storage::ReadView;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ScanPersonsRequest;
 
@@ -87,10 +86,12 @@ impl Guests {
                     view.short_stay(guest.person(), stay)?
                         .is_some_and(|it| !it.withdrawn && it.until >= *days.start())
                 }
+                // The register decides whom it lists on its day.
                 None => {
-                    Guest::of_record(&person) == Some(guest)
-                        && !person.is_closed()
-                        && person.life_status() != LifeStatus::Deceased
+                    if let Some(kept) = person.merged_into() {
+                        person = view.version(kept)?.unwrap_or(person);
+                    }
+                    !person.is_closed()
                 }
             };
             let belongs = stays && !person.is_voided() && !person.is_test();

@@ -2,6 +2,7 @@
 
 use banyan_domain::civil::as_entered;
 use banyan_domain::law::policy::{Action, Denial, Fields, is_at_home};
+use banyan_domain::person::current_address;
 use banyan_domain::{
     Actor, BirthDate, CalendarDate, HouseholdId, HouseholdVersion, PersonId, PersonRef,
     PersonVersion, Place, Provenance, Role, ShortStay, TemporaryStay, Timestamp, View as _,
@@ -50,7 +51,14 @@ pub(crate) async fn get_residence(
             Timestamp(then)
         }
     };
-    let past = Past { known_at, true_on };
+    let known_on = (request.known_at_ms != 0).then(|| CalendarDate::in_viet_nam(known_at));
+    let day = true_on.or(known_on);
+    let day = day.unwrap_or_else(|| service.reading_day(&reading));
+    let past = Past {
+        known_at,
+        true_on,
+        day,
+    };
     let (mut told, mut subject) = (Told::default(), Vec::new());
     // Who may see it follows from the record as it stands, also of what was known earlier.
     let newest = reading.read(|view| view.get_by(&whose))?;
@@ -103,6 +111,8 @@ struct Past {
     known_at: Timestamp,
     /// The day on which it was so. None: as the newest version says that was known.
     true_on: Option<CalendarDate>,
+    /// The day on which stays and absences are in force.
+    day: CalendarDate,
 }
 
 impl Past {
@@ -191,7 +201,7 @@ impl Told {
                 sources.temporary.as_ref(),
             ),
             absence: stay(data.temporary_absence.as_ref(), sources.absence.as_ref()),
-            current: place_to_wire(&data.current_residence),
+            current: place_to_wire(&current_address(view, &known, past.day)?.0),
             household,
             on_form: as_entered(&known).household.as_ref().map(household_to_wire),
             ended_by,

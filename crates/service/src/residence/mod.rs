@@ -5,3 +5,4 @@ pub(crate) mod guests;
 pub(crate) mod lookup;
 pub(crate) mod moves;
 mod quality;
+pub(crate) mod register;

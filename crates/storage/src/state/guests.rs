@@ -31,12 +31,19 @@ impl Guest {
         Self(key)
     }
 
-    /// The entry of a record's temporary residence.
+    /// The entry of a record's temporary residence at a place.
     #[must_use]
-    pub fn of_record(record: &PersonVersion) -> Option<Self> {
-        let place = record.data.temporary_residence.as_ref()?.place();
+    pub fn of_residence(place: &Place, record: PersonId) -> Self {
         let locality = Locality::of(place, &Place::default());
-        Some(Self::new(&locality, None, record.person.get(), 0))
+        Self::new(&locality, None, record.get(), 0)
+    }
+
+    /// The entries of all temporary residences in a version.
+    #[must_use]
+    pub fn of_record(record: &PersonVersion) -> Vec<Self> {
+        let stay = record.data.temporary_residence.iter();
+        let terms = stay.flat_map(|it| it.terms());
+        Vec::from_iter(terms.map(|it| Self::of_residence(it.place(), record.person)))
     }
 
     fn of_stay(stay: &ShortStay) -> Self {
@@ -78,11 +85,11 @@ impl Guest {
     }
 }
 
-fn entry(mutation: &Mutation) -> Option<Guest> {
+fn entries(mutation: &Mutation) -> Vec<Guest> {
     match mutation {
         Mutation::PutVersion(version) => Guest::of_record(version),
-        Mutation::PutShortStay(stay) => Some(Guest::of_stay(stay)),
-        _ => None,
+        Mutation::PutShortStay(stay) => vec![Guest::of_stay(stay)],
+        _ => Vec::new(),
     }
 }
 
@@ -92,7 +99,7 @@ pub(super) fn stage(
     changes: &mut Changes,
     mutations: &[Mutation],
 ) -> Result<(), ViewFault> {
-    for guest in mutations.iter().filter_map(entry) {
+    for guest in mutations.iter().flat_map(entries) {
         if view.features()?.required() >= FeatureLevel::RELEASE_0_3 {
             changes.put(Family::Indexes, guest.key(), &[]);
         }
@@ -108,9 +115,9 @@ impl<S: Records> StateView<S> {
         mutations: &[Mutation],
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
-        let mut guests = Vec::from_iter(mutations.iter().filter_map(entry));
+        let mut guests = Vec::from_iter(mutations.iter().flat_map(entries));
         for person in persons.map(PersonId) {
-            guests.extend(self.version(person)?.and_then(|it| Guest::of_record(&it)));
+            guests.extend(self.version(person)?.iter().flat_map(Guest::of_record));
             let stays = self.short_stays(person, Timestamp(i64::MAX), None, usize::MAX)?;
             guests.extend(stays.iter().map(Guest::of_stay));
         }

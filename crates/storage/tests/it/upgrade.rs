@@ -226,7 +226,11 @@ fn assert_guests_are_indexed(view: &ReadView) {
     assert!(!residents.is_empty() && !guests.is_empty());
     for person in (1..view.counters().unwrap().next_person).map(PersonId) {
         let record = view.version(person).unwrap().unwrap();
-        assert!(Guest::of_record(&record).is_none_or(|it| residents.contains(&it)));
+        assert!(
+            Guest::of_record(&record)
+                .iter()
+                .all(|it| residents.contains(it))
+        );
         for stay in view
             .short_stays(person, Timestamp(i64::MAX), None, 100)
             .unwrap()

@@ -44,8 +44,9 @@ pub struct Residence {
     short_stays: Vec<ShortStay>,
 }
 
+/// A residence or an absence, with its term.
 #[derive(Debug, Serialize, JsonSchema)]
-struct Stay {
+pub struct Stay {
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -152,7 +153,7 @@ impl Residence {
 }
 
 impl Stay {
-    fn of(stay: &v1::Stay) -> Self {
+    pub fn of(stay: &v1::Stay) -> Self {
         Self {
             place: stay.place.as_ref().map(Place::of),
             since: stay.since.as_ref().map(date),

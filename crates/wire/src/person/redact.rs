@@ -17,6 +17,26 @@ pub fn with_fields(version: &PersonVersion, fields: Fields) -> v1::PersonVersion
     }
 }
 
+impl v1::PersonVersion {
+    /// The data with the derived current address, if the node has sent one. It is for showing, and
+    /// not for a correction.
+    #[must_use]
+    pub fn shown_data(&self) -> Option<v1::PersonData> {
+        let mut data = self.data.clone()?;
+        if self.current_address.is_some() {
+            data.current_residence = self.known_address().cloned();
+        }
+        Some(data)
+    }
+
+    /// The derived current address, if it was requested and is known.
+    #[must_use]
+    pub fn known_address(&self) -> Option<&v1::Place> {
+        let place = self.current_address.as_deref();
+        place.filter(|it| **it != v1::Place::default())
+    }
+}
+
 impl v1::QueryPersonResponse {
     /// The outcome of the claim about a field.
     #[must_use]

@@ -158,6 +158,7 @@ pub fn person_version_to_wire(version: &PersonVersion) -> v1::PersonVersion {
         provenance: Some(provenance_to_wire(&version.provenance).with_intake(version.intake)),
         withheld: Vec::new(),
         marriage_ended: 0,
+        current_address: None,
         entered: None,
         revision: super::revision::write(&version.revision),
         amended: None,

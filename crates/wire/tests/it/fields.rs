@@ -39,9 +39,9 @@ fn the_table_lists_the_members_of_the_messages() {
     shown.retain(|name| !Fields::Identity.withheld().contains(&name.as_str()));
     assert_eq!(
         shown.join(" "),
-        // The six after `withheld` come only with a whole record. The released list omits them.
+        // The seven after `withheld` come only with a whole record. The released list omits them.
         "person_id version pin data life_status withheld place_dates marriage_ended entered \
-         revision amended inferred name birth_date sex nationalities"
+         revision amended inferred current_address name birth_date sex nationalities"
     );
 }
 

@@ -1,5 +1,6 @@
 //! The one right that depends on a record's history: settling the address of a split ward.
 
+use crate::person::state::reading::current;
 use crate::person::state::reading::guardianship::as_stored;
 use crate::units::may_settle;
 use crate::values::address::streets_agree;
@@ -21,6 +22,11 @@ pub(crate) fn settles(
         Command::RegisterHousehold(it) => it.place.as_ref(),
         Command::CorrectPerson(it) => {
             let stored = as_stored(view, person, it, day)?;
+            let stored = match &stored {
+                Some(sent) => current::as_stored(view, person, sent, day)?,
+                None => current::as_stored(view, person, it, day)?,
+            }
+            .or(stored);
             let data = stored.as_ref().map_or(&it.data, |it| &it.data);
             only_moves(&person.data, data).then_some(&it.data.permanent_residence)
         }

@@ -17,7 +17,7 @@ use crate::law::policy::{self, Denial, Resource};
 use crate::mistakes::rules::duplicate::card_of_closed;
 use crate::person::pin::Contradiction;
 use crate::person::record::{PersonData, RelatedPerson};
-use crate::person::state::reading::guardianship;
+use crate::person::state::reading::{current as address, guardianship};
 use crate::person::version::PersonVersion;
 use crate::{LinkEnding, MaritalStatus};
 
@@ -29,6 +29,8 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
         true => guardianship::as_stored(work.view, &current, command, work.today())?,
         false => None,
     };
+    let command = restored.as_ref().unwrap_or(command);
+    let restored = address::as_stored(work.view, &current, command, work.today())?;
     let command = restored.as_ref().unwrap_or(command);
     if let Err(rejection) = allowed(work, command, &current)
         && !work.settles(&current)?

@@ -2,6 +2,7 @@
 
 pub(crate) mod past;
 pub(crate) mod reading;
+pub(crate) mod stays;
 
 use crate::person::timeline::merged::Merge;
 use crate::{PersonId, PersonVersion, Pin, Timestamp, VersionNumber, View, ViewFault};

@@ -5,6 +5,7 @@
 
 pub(crate) mod authority;
 pub(crate) mod certainty;
+pub(crate) mod current;
 pub(crate) mod guardianship;
 pub(crate) mod marriage;
 mod requests;
@@ -34,6 +35,8 @@ pub struct Reading {
     pub former_representative: Option<RelatedPerson>,
     later_stay: Option<TemporaryStay>,
     inferred: Vec<(PersonField, certainty::Inference)>,
+    /// The field that gives the current address, which shares its doubts and certainty.
+    current_source: PersonField,
 }
 
 /// A reason not to rely on a field.
@@ -118,6 +121,8 @@ pub fn read(
     guardianship::lapse(view, &mut record, day)?;
     let former_representative = authority::end(view, &mut record, day)?;
     let data = Arc::make_mut(&mut record.data);
+    let (address, current_source) = current::current_address(view, stored, day)?;
+    data.current_residence = address;
     // A widow's form may still name her husband.
     if data.marital_status == Some(MaritalStatus::DivorcedOrWidowed) {
         data.spouse = None;
@@ -128,6 +133,7 @@ pub fn read(
         marriage_end: marriage::end(view, stored, day)?,
         later_stay: other_stay.filter(|it| !it.is_over(day)),
         inferred: certainty::inferred(view, stored)?,
+        current_source,
         former_representative,
         record,
         doubts,
@@ -190,6 +196,7 @@ impl Reading {
     pub fn doubts(&self, field: &str) -> bool {
         let field = match field {
             "death_date" => "life_status",
+            "current_residence" => self.current_source.info().name,
             other => other,
         };
         // A PIN that is due for replacement still identifies.

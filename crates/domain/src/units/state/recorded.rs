@@ -81,6 +81,15 @@ impl PlaceOf {
                 }
             }
         }
+        // A derived current address has the date of the field that gives it.
+        if source.is_none() && self == Self::Field(PersonField::CurrentResidence) {
+            use PersonField::{PermanentResidence, TemporaryAbsence, TemporaryResidence};
+            for field in [TemporaryResidence, TemporaryAbsence, PermanentResidence] {
+                if let Some(day) = Self::Field(field).recorded_on(view, record, place)? {
+                    return Ok(Some(day));
+                }
+            }
+        }
         // A new member gets a copy of the household's address, however old that is.
         if let Some(joined) = source.as_ref().filter(|it| self.is_home_in(it))
             && joined.version.get() > 1

@@ -192,11 +192,19 @@ impl<A: Clone> Agency<A> {
         });
     }
 
-    /// The released fields whose stored values a step changes.
+    /// The released fields whose stored values a step changes, and the address that follows them.
     pub(crate) fn changed_by(&self, step: &Step) -> Vec<&'static str> {
         let mut fields = Vec::new();
         if let Some(before) = &step.before {
             fields.extend(differing(&before.data, &step.after.data));
+        }
+        let addresses = [
+            "permanent_residence",
+            "temporary_residence",
+            "temporary_absence",
+        ];
+        if fields.iter().any(|it| addresses.contains(it)) {
+            fields.push("current_residence");
         }
         fields.retain(|name| self.released.iter().any(|it| it.label() == *name));
         fields

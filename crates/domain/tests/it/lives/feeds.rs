@@ -58,7 +58,12 @@ impl Feeds {
             if pace > 1 || self.commands.is_multiple_of(4) {
                 let released = agency.released.clone();
                 agency.check(town, view, |it, held| {
-                    held.differences(&Answer::of(view, it, &released, today), &released)
+                    // No event tells of what follows from the date alone.
+                    let [mut now, then] = [today, held.2].map(|day| {
+                        held.differences(&Answer::of(view, it, &released, day), &released)
+                    });
+                    now.retain(|name| then.contains(name));
+                    now
                 });
             }
             agency.list(town, view);
@@ -187,9 +192,9 @@ fn check_derived(agency: &Agency<Answer>, view: &MemoryView, step: &Step, notice
     );
 }
 
-/// A version as an agency reads it, without the doubt that only other records raise.
+/// A version as an agency reads it on a day, without the doubt that only other records raise.
 #[derive(Clone)]
-struct Answer(PersonVersion, Vec<String>);
+struct Answer(PersonVersion, Vec<String>, CalendarDate);
 
 impl Answer {
     fn of(
@@ -201,7 +206,7 @@ impl Answer {
         let mut facts = read(view, version, day).unwrap().with_later_stay();
         facts.doubts.retain(|it| !it.cause.is_from_others());
         let doubts = facts.under_review(fields.iter().map(|it| it.label()));
-        Self(facts.record, doubts)
+        Self(facts.record, doubts, day)
     }
 
     fn differences(&self, other: &Self, fields: &BTreeSet<SharedField>) -> Vec<String> {

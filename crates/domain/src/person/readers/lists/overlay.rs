@@ -58,6 +58,19 @@ impl<'a> Overlay<'a> {
         })
     }
 
+    /// Whether the row's current address only repeats a stay, an absence or the home, as that of an
+    /// export does.
+    fn repeats_derived_address(&self, data: &PersonData) -> bool {
+        let stays = data.temporary_residence.iter().flat_map(|it| it.terms());
+        let places = stays.chain(&data.temporary_absence).map(|it| it.place());
+        let home = Some(&data.permanent_residence).filter(|_| data.current_residence.is_empty());
+        places.chain(home).any(|place| {
+            let mut updated = place.clone();
+            self.place(&mut updated, &self.row.current_residence);
+            updated == *place
+        })
+    }
+
     fn apply_field(&self, field: PersonField, data: &mut PersonData) {
         use PersonField as F;
         let row = self.row;
@@ -77,6 +90,7 @@ impl<'a> Overlay<'a> {
             F::PermanentResidence => {
                 self.place(&mut data.permanent_residence, &row.permanent_residence);
             }
+            F::CurrentResidence if self.repeats_derived_address(data) => {}
             F::CurrentResidence => self.place(&mut data.current_residence, &row.current_residence),
             F::TemporaryResidence
                 if self.is_same_stay([&data.temporary_residence, &row.temporary_residence]) => {}

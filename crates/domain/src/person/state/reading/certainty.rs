@@ -38,6 +38,10 @@ impl Reading {
         if self.record.data.value(field).is_empty() {
             return Certainty::Unknown;
         }
+        let field = match field {
+            PersonField::CurrentResidence => self.current_source,
+            other => other,
+        };
         let inferred = self.inferred.iter().find(|(other, _)| *other == field);
         inferred.map_or(Certainty::Stated, |&(_, from)| Certainty::Inferred(from))
     }

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::{Read, Step};
+use crate::person::current_address;
 use crate::person::state::reading::{DoubtCause, read, recorded_doubts};
 use crate::sharing::directory::SharedField;
 use crate::{CalendarDate, EventKind, FIELDS, PersonField, PersonVersion, View};
@@ -37,8 +38,10 @@ impl Step {
         };
         let changed = self.changed_fields(view, before, released)?;
         if changed.is_empty() {
+            let day = CalendarDate::in_viet_nam(self.event.time);
             return Ok(
-                match doubted(before, released) == doubted(after, released) {
+                match doubted(view, before, released, day)? == doubted(view, after, released, day)?
+                {
                     true => Vec::new(),
                     false => vec![EventKind::PersonCorrected, EventKind::KinChanged],
                 },
@@ -68,22 +71,45 @@ impl Step {
         let rows = rows.filter(|row| row.shared.is_some_and(|it| released.contains(&it)));
         let mut fields = Vec::from_iter(rows.map(|row| row.field));
         fields.retain(|field| before.data.value(*field) != self.after.data.value(*field));
+        let day = CalendarDate::in_viet_nam(self.event.time);
         if !fields.is_empty() {
-            let day = CalendarDate::in_viet_nam(self.event.time);
             let old = read(view, before, day)?.with_later_stay().record.data;
             let new = read(view, &self.after, day)?.with_later_stay().record.data;
             fields.retain(|field| !old.value(*field).is_empty() || !new.value(*field).is_empty());
+        }
+        // The current address also follows the home, a stay and an absence.
+        if released.contains(&SharedField::CurrentResidence)
+            && !fields.contains(&PersonField::CurrentResidence)
+            && before.data != self.after.data
+            && current_address(view, before, day)?.0 != current_address(view, &self.after, day)?.0
+        {
+            fields.push(PersonField::CurrentResidence);
         }
         Ok(fields)
     }
 }
 
 /// The released fields that a version puts under review, and `pin` for the whole record.
-fn doubted(version: &PersonVersion, released: &BTreeSet<SharedField>) -> BTreeSet<&'static str> {
-    let is_shown = |field: &str| field == "pin" || released.iter().any(|it| it.label() == field);
-    let doubts = recorded_doubts(version).into_iter();
-    doubts
-        .filter(|doubt| doubt.cause != DoubtCause::PinDue && is_shown(doubt.field))
-        .map(|doubt| doubt.field)
-        .collect()
+fn doubted(
+    view: &dyn View,
+    version: &PersonVersion,
+    released: &BTreeSet<SharedField>,
+    day: CalendarDate,
+) -> Read<BTreeSet<&'static str>> {
+    let mut doubts = recorded_doubts(version);
+    doubts.retain(|doubt| doubt.cause != DoubtCause::PinDue);
+    let mut fields = BTreeSet::new();
+    if doubts.is_empty() {
+        return Ok(fields);
+    }
+    let address = current_address(view, version, day)?.1.info().name;
+    for field in released.iter().map(|it| it.label()).chain(["pin"]) {
+        let source = if field == "current_residence" {
+            address
+        } else {
+            field
+        };
+        fields.extend(doubts.iter().any(|it| it.field == source).then_some(field));
+    }
+    Ok(fields)
 }
