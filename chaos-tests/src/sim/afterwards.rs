@@ -413,14 +413,25 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
                 Some(_) => &data.temporary_absence,
                 None => &data.temporary_residence,
             };
-            let until = stay.as_ref().and_then(TemporaryStay::until);
-            same("stay", until == Some(command.until))
+            let term = stay.as_ref().and_then(|it| it.on(command.from));
+            let has_host = command.host.is_none()
+                || term.and_then(TemporaryStay::host) == command.host.as_ref();
+            same(
+                "stay",
+                has_host && term.and_then(TemporaryStay::until) == Some(command.until),
+            )
         }
         Command::EndStay(command) => same(
             "stay",
             match command.absence {
                 true => data.temporary_absence.is_none(),
-                false => data.temporary_residence.is_none(),
+                // Other terms may remain.
+                false => data.stay_terms().all(|term| match command.from {
+                    Some(from) => term.from() != Some(from),
+                    None => version
+                        .since
+                        .is_some_and(|day| term.is_over(day) || term.from() > Some(day)),
+                }),
             },
         ),
         Command::Duplicate(two) => {

@@ -70,7 +70,7 @@ pub use person::person_ref::PersonRef;
 pub use person::pin::{Cmnd, Contradiction, Pin, PinBucket, PinExplanation};
 pub use person::pin_page::PinPage;
 pub use person::record::{
-    Death, Ethnicity, Finding, Household, Nationalities, PersonData, RelatedPerson, Religion,
+    Death, Ethnicity, Finding, Host, Household, Nationalities, PersonData, RelatedPerson, Religion,
     TemporaryStay,
 };
 pub use person::valid_time::true_on;

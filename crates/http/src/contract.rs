@@ -62,6 +62,7 @@ pub(crate) fn required(message: &str) -> &'static str {
         "NamedMember" => "pin relation",
         "EndResidence" => "pin date how",
         "RegisterStay" => "pin from",
+        "StayHost" => "name",
         "NotifyStay" => "pin place arrived_ms until reason",
         "CardCommand" => "pin step",
         "ExistingCard" => "issued",

@@ -69,6 +69,7 @@ pub(crate) static MESSAGES: LazyLock<BTreeMap<String, Vec<Field>>> = LazyLock::n
         }
     }
     match_responses(&mut messages);
+    unnest_stays(&mut messages);
     messages
 });
 
@@ -88,6 +89,18 @@ fn match_responses(messages: &mut BTreeMap<String, Vec<Field>>) {
             description: "Ignored.".into(),
             ..name[0].clone()
         });
+    }
+}
+
+/// Gives earlier stays a shape without `earlier`, so that no message contains itself.
+fn unnest_stays(messages: &mut BTreeMap<String, Vec<Field>>) {
+    const EARLIER: &str = "EarlierStay";
+    let mut term = messages["TemporaryStay"].clone();
+    term.retain(|field| field.name != "earlier");
+    messages.insert(EARLIER.to_owned(), term);
+    let fields = messages.get_mut("TemporaryStay").into_iter().flatten();
+    for field in fields.filter(|field| field.name == "earlier") {
+        field.kind = Kind::Object(EARLIER.to_owned());
     }
 }
 

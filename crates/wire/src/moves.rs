@@ -14,8 +14,8 @@ use crate::command::{read_to_head, words};
 use crate::gather::Gather;
 use crate::internal_v1::StoredMove;
 use crate::person::{
-    date_to_wire, document_to_wire, place_to_wire, read_date, read_document, read_place,
-    read_place_or_none,
+    date_to_wire, document_to_wire, host_to_wire, place_to_wire, read_date, read_document,
+    read_host, read_place, read_place_or_none,
 };
 use crate::v1::{self, command::Kind};
 
@@ -30,6 +30,10 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
     let date = gather.required("date", request.date.as_ref(), read_date);
     let until = gather.maybe("until", request.until.as_ref(), read_date);
     gather.nested("", TemporaryStay::new(Place::default(), date, until));
+    let stay_host = gather.maybe("host", request.host.as_ref(), read_host);
+    if stay_host.is_some() && request.until.is_none() {
+        gather.add("host", reasons::STAY_ONLY);
+    }
     let joins = !request.other_pin.is_empty();
     let destination = if joins {
         if request.place.is_some() || request.until.is_some() {
@@ -53,6 +57,7 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
     Ok(RequestMove {
         members,
         destination,
+        host: stay_host,
         date,
         consented: request.consented,
     })
@@ -92,6 +97,7 @@ pub(crate) fn request_to_wire(request: &RequestMove) -> v1::RequestMove {
         place: place.map(|it| place_to_wire(it).unwrap_or_default()),
         other_pin: other_pin.into(),
         date: Some(date_to_wire(request.date)),
+        host: request.host.as_ref().map(host_to_wire),
         until: until.map(date_to_wire),
         consented: request.consented,
     }

@@ -10,12 +10,12 @@ pub(crate) mod revision;
 mod slot;
 mod write;
 
-use banyan_domain::values::limits::NATIONALITIES_MAX;
+use banyan_domain::values::limits::{NATIONALITIES_MAX, STAY_TERMS_MAX};
 use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     AbsenceCase, BirthDate, CalendarDate, Cmnd, CountryCode, Death, DeathKind, DistrictCode,
-    DocumentKind, DocumentNumber, Household, Nationalities, PersonData, PersonName, Pin, Place,
-    ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text, WardCode,
+    DocumentKind, DocumentNumber, Host, Household, Nationalities, PersonData, PersonName, Pin,
+    Place, ProvinceCode, RelatedPerson, Relation, SourceDocument, TemporaryStay, Text, WardCode,
 };
 
 pub use claim::claim_from_wire;
@@ -25,9 +25,9 @@ pub use redact::with_fields;
 pub use slot::{Entry, Slot, drop_empty, select};
 pub use write::{
     birth_date_to_wire, date_to_wire, death_to_wire, document_to_wire, finding_to_wire,
-    household_to_wire, link_to_wire, name_to_wire, person_version_to_wire, pin_to_wire,
-    place_to_wire, provenance_to_wire, related_to_wire, residence_to_wire, role_to_wire,
-    stay_to_wire,
+    host_to_wire, household_to_wire, link_to_wire, name_to_wire, person_version_to_wire,
+    pin_to_wire, place_to_wire, provenance_to_wire, related_to_wire, residence_to_wire,
+    role_to_wire, stay_to_wire,
 };
 pub(crate) use write::{nationalities_to_wire, officer_to_wire};
 
@@ -203,13 +203,53 @@ fn read_household(household: &v1::Household) -> Result<Household, Faults> {
     gather.finish(built)
 }
 
+/// Reads the host of a stay that stands at `path`.
+///
+/// # Errors
+/// Every fault, with the path of its field.
+pub fn host_from_wire(host: &v1::StayHost, path: &str) -> Result<Host, Faults> {
+    at_path(path, read_host(host))
+}
+
+pub(crate) fn read_host(host: &v1::StayHost) -> Result<Host, Faults> {
+    let mut gather = Gather::default();
+    let name = gather.value("name", Text::new(&host.name));
+    let pin = gather.optional("pin", &host.pin, Pin::parse);
+    gather.finish(name.map(|name| Host { name, pin }))
+}
+
+/// Reads a temporary residence with its earlier terms.
 pub(crate) fn read_stay(stay: &v1::TemporaryStay) -> Result<TemporaryStay, Faults> {
+    let (mut gather, mut earlier) = (Gather::default(), Vec::new());
+    // One term too many is enough for the refusal.
+    for (at, term) in stay.earlier.iter().take(STAY_TERMS_MAX).enumerate() {
+        let field = format!("earlier[{at}]");
+        if !term.earlier.is_empty() {
+            gather.add(&field, reasons::TERMS_OVERLAP);
+        }
+        earlier.extend(gather.nested(&field, read_term(term)));
+    }
+    let last = gather.nested("", read_term(stay));
+    gather.finish(last)?.after(&earlier)
+}
+
+pub(crate) fn read_absence(absence: &v1::TemporaryStay) -> Result<TemporaryStay, Faults> {
+    match (&absence.host, absence.earlier.is_empty()) {
+        (Some(_), _) => Err(vec![Fault::new("host", reasons::STAY_ONLY)]),
+        (None, false) => Err(vec![Fault::new("earlier", reasons::STAY_ONLY)]),
+        (None, true) => read_term(absence),
+    }
+}
+
+fn read_term(stay: &v1::TemporaryStay) -> Result<TemporaryStay, Faults> {
     let mut gather = Gather::default();
     let place = read_place_or_none(&mut gather, "place", stay.place.as_ref());
     let from = gather.maybe("from", stay.from.as_ref(), read_date);
     let until = gather.maybe("until", stay.until.as_ref(), read_date);
     let absence = gather.maybe_code("absence", stay.absence, AbsenceCase::from_code);
+    let host = gather.maybe("host", stay.host.as_ref(), read_host);
     let built = gather.nested("", TemporaryStay::new(place, from, until));
+    let built = built.map(|stay| stay.hosted_by(host));
     gather.finish(built.map(|stay| match absence {
         Some(case) => stay.declared_as(case),
         None => stay,

@@ -1,6 +1,6 @@
 //! Move requests for the adults whom the other clients move, merge and declare dead.
 
-use banyan_domain::residence::moves::{MoveAnswer, MoveState, MoveView};
+use banyan_domain::residence::moves::{Destination, MoveAnswer, MoveState, MoveView};
 use banyan_domain::{
     AreaCode, CalendarDate, Command, CommandName, Position, Role, VersionNumber, ViewFault,
 };
@@ -46,7 +46,14 @@ pub(in crate::sim) fn is_kept(
             let Some(it) = view.version_at(mover.person, VersionNumber(number))? else {
                 return Ok(false);
             };
-            if it.provenance.position == position && it.data.permanent_residence == stored.place {
+            let is_there = match stored.request.destination {
+                Destination::Temporary(..) => it
+                    .data
+                    .stay_terms()
+                    .any(|term| *term.place() == stored.place),
+                _ => it.data.permanent_residence == stored.place,
+            };
+            if it.provenance.position == position && is_there {
                 break;
             }
         }
@@ -57,8 +64,17 @@ pub(in crate::sim) fn is_kept(
 impl Client {
     pub(super) async fn request_move(&mut self) -> Option<v1::AnswerMove> {
         let adults = self.known.lock().adults.clone();
+        let today = CalendarDate::in_viet_nam(true_time(now()));
+        let is_stay = self.rng.random_bool(0.3);
+        let (second, first_day) = match is_stay {
+            true => (
+                v1::Relation::Head,
+                today.months_later(self.rng.random_range(0..6)),
+            ),
+            false => (v1::Relation::Sibling, today),
+        };
         let pair = adults.choose_multiple(&mut self.rng, 2);
-        let members = pair.zip([v1::Relation::Head, v1::Relation::Sibling]);
+        let members = pair.zip([v1::Relation::Head, second]);
         let members = members.map(|(adult, relation)| v1::Newcomer {
             pin: adult.pin.clone(),
             relation: relation.into(),
@@ -70,7 +86,12 @@ impl Client {
                 province: DESTINATION.into(),
                 ..Default::default()
             }),
-            date: Some(date_to_wire(CalendarDate::in_viet_nam(true_time(now())))),
+            date: Some(date_to_wire(first_day)),
+            until: is_stay.then(|| date_to_wire(first_day.months_later(2))),
+            host: is_stay.then(|| v1::StayHost {
+                name: "Nhà trọ Sen".into(),
+                pin: String::new(),
+            }),
             consented: true,
             ..Default::default()
         };

@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::household::{since, to_head};
+use super::stay::Host;
 use crate::shell::as_of;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -81,6 +82,8 @@ pub(crate) struct Request {
     /// Request a temporary residence with this last day
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
+    #[command(flatten)]
+    host: Host,
     /// Confirm the consent of the owner, the heads of household and any parents
     #[arg(long)]
     consented: bool,
@@ -176,6 +179,7 @@ impl Request {
                 .as_ref()
                 .and_then(|it| faults.place("--place", it)),
             other_pin: host.transpose()?.unwrap_or_default(),
+            host: self.host.read(&mut input)?,
             date: since(self.date.as_deref(), &self.filing.write, &mut faults),
             until: self
                 .until
@@ -188,7 +192,7 @@ impl Request {
 }
 
 /// Submits a step and prints the request as it then stands.
-async fn send(
+pub(super) async fn send(
     global: &Global,
     filing: &Filing,
     kind: Kind,
@@ -280,12 +284,14 @@ fn describe(request: &v1::Move, units: &Named) -> String {
     let closer = it
         .closed
         .map(|it| it.principal.unwrap_or_else(|| unnamed.into()));
+    let host = request.request.as_ref().and_then(|it| it.host.as_ref());
     let mut rows = vec![
         ("request", Some(format!("{}: {}", it.number, it.state))),
         ("to", request.place.as_ref().map(|it| units.describe(it))),
         ("household of", it.other_pin),
         ("from", it.date),
         ("until", it.until),
+        ("host", host.map(|host| host.name.clone())),
         ("requested by", it.requested.and_then(|it| it.principal)),
         ("closed by", closer),
         ("reason", it.reason),

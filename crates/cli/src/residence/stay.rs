@@ -1,14 +1,17 @@
 //! `banyan stay` and `banyan absence`: temporary residences, guests and declared absences.
 
+use std::io::BufRead;
+
 use banyan_domain::AbsenceCase;
 use banyan_wire::v1::{self, command::Kind};
 use clap::{Args, Subcommand};
 
+use super::moves;
 use crate::outbox::queue::Queue;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
-use crate::shell::input::{Faults, pin};
+use crate::shell::input::{Faults, pin, pin_from};
 use crate::shell::moment;
 use crate::shell::paper::RESIDENCE;
 use crate::shell::write::Filing;
@@ -18,7 +21,7 @@ pub(crate) enum Stay {
     /// Register or renew a temporary residence of 30 days to two years
     Register(Register),
     /// Deregister a temporary residence
-    End(End),
+    End(EndStay),
     /// Record the notification of a short stay (fewer than 30 days)
     Notify(Notify),
     /// Change the last day of a short stay
@@ -57,8 +60,40 @@ pub(crate) struct Register {
     /// Place of the stay: 40/412/16681, optionally followed by `:address`
     #[arg(long, value_name = "PLACE")]
     place: String,
+    /// Another person with the same stay; repeatable. Sends a move request, which completes at once
+    /// unless another ward must confirm it
+    #[arg(long, value_name = "PIN", conflicts_with = "queue")]
+    with: Vec<String>,
+    #[command(flatten)]
+    host: Host,
     #[command(flatten)]
     time: Time,
+}
+
+/// The host of a temporary residence.
+#[derive(Debug, Args)]
+pub(super) struct Host {
+    /// The person or business that lodges them; a renewal keeps the known one
+    #[arg(long, value_name = "NAME", requires = "until")]
+    host: Option<String>,
+    /// The host's PIN
+    #[arg(long, value_name = "PIN", requires = "host")]
+    host_pin: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EndStay {
+    /// Another person whose stay at the same address ends too; repeatable
+    #[arg(long, value_name = "PIN")]
+    with: Vec<String>,
+    /// First day of the stay to end [default: the stay in force, or else the latest]
+    #[arg(long, value_name = "DATE")]
+    from: Option<String>,
+    /// The day on which they left: yyyy-mm-dd [default: the stay no longer holds today]
+    #[arg(long, value_name = "DATE")]
+    last_day: Option<String>,
+    #[command(flatten)]
+    end: End,
 }
 
 #[derive(Debug, Args)]
@@ -137,12 +172,8 @@ pub(crate) struct Amend {
 
 pub(crate) async fn stay(global: &Global, command: Stay) -> Result<Exit, Failure> {
     match command {
-        Stay::Register(Register { place, time }) => {
-            let mut faults = Faults::default();
-            let place = faults.place("--place", &place);
-            time.send(global, 0, place, faults).await
-        }
-        Stay::End(end) => end.send(global, false).await,
+        Stay::Register(register) => register.send(global).await,
+        Stay::End(end) => end.send(global).await,
         Stay::Notify(notify) => notify.send(global).await,
         Stay::Amend(amend) => {
             let mut faults = Faults::default();
@@ -166,27 +197,103 @@ pub(crate) async fn absence(global: &Global, command: Absence) -> Result<Exit, F
             faults.check()?;
             let mut faults = Faults::default();
             let place = place.and_then(|place| faults.place("--place", &place));
-            time.send(global, case, place, faults).await
+            let stay = v1::RegisterStay {
+                absence: case,
+                ..time.stay(place, &mut faults)?
+            };
+            time.send(global, stay, faults).await
         }
-        Absence::End(end) => end.send(global, true).await,
+        Absence::End(end) => {
+            end.send(
+                global,
+                v1::EndStay {
+                    absence: true,
+                    ..Default::default()
+                },
+                Faults::default(),
+            )
+            .await
+        }
+    }
+}
+
+impl Host {
+    pub(super) fn read(&self, input: impl BufRead) -> Result<Option<v1::StayHost>, Failure> {
+        let number = self.host_pin.as_deref();
+        let number = number.map(|it| pin_from(it, "--host-pin", input));
+        let pin = number.transpose()?.unwrap_or_default();
+        Ok(self.host.clone().map(|name| v1::StayHost { name, pin }))
+    }
+}
+
+fn others(numbers: &[String]) -> Result<Vec<String>, Failure> {
+    let read = |number: &String| pin_from(number, "--with", std::io::stdin().lock());
+    numbers.iter().map(read).collect()
+}
+
+impl Register {
+    async fn send(&self, global: &Global) -> Result<Exit, Failure> {
+        let mut faults = Faults::default();
+        let place = faults.place("--place", &self.place);
+        let mut stay = self.time.stay(place, &mut faults)?;
+        stay.host = self.host.read(std::io::stdin().lock())?;
+        if self.with.is_empty() {
+            return self.time.send(global, stay, faults).await;
+        }
+        let member = |pin| v1::Newcomer {
+            pin,
+            ..Default::default()
+        };
+        let pins = [stay.pin].into_iter().chain(others(&self.with)?);
+        let request = v1::RequestMove {
+            members: pins.map(member).collect(),
+            place: stay.place,
+            date: stay.from,
+            until: stay.until,
+            host: stay.host,
+            ..Default::default()
+        };
+        let kind = Kind::RequestMove(request.into());
+        Box::pin(moves::send(global, &self.time.filing, kind, faults)).await
+    }
+}
+
+impl EndStay {
+    async fn send(&self, global: &Global) -> Result<Exit, Failure> {
+        let mut faults = Faults::default();
+        let mut date = |flag, text: &Option<String>| faults.date(flag, text.as_deref()?);
+        let end = v1::EndStay {
+            from: date("--from", &self.from),
+            last_day: date("--last-day", &self.last_day),
+            others: others(&self.with)?,
+            ..Default::default()
+        };
+        self.end.send(global, end, faults).await
     }
 }
 
 impl Time {
-    async fn send(
+    fn stay(
         &self,
-        global: &Global,
-        absence: i32,
         place: Option<v1::Place>,
-        mut faults: Faults,
-    ) -> Result<Exit, Failure> {
-        let kind = Kind::RegisterStay(Box::new(v1::RegisterStay {
+        faults: &mut Faults,
+    ) -> Result<v1::RegisterStay, Failure> {
+        Ok(v1::RegisterStay {
             pin: pin(&self.pin)?,
-            absence,
             place,
             from: faults.date("--from", &self.from),
             until: faults.date("--until", &self.until),
-        }));
+            ..Default::default()
+        })
+    }
+
+    async fn send(
+        &self,
+        global: &Global,
+        stay: v1::RegisterStay,
+        mut faults: Faults,
+    ) -> Result<Exit, Failure> {
+        let kind = Kind::RegisterStay(Box::new(stay));
         let Filing { paper, write } = &self.filing;
         let command = paper.carries(RESIDENCE, kind, &mut faults);
         self.queue.submit(global, write, command, faults).await
@@ -226,11 +333,14 @@ impl Withdraw {
 }
 
 impl End {
-    async fn send(&self, global: &Global, absence: bool) -> Result<Exit, Failure> {
+    async fn send(
+        &self,
+        global: &Global,
+        end: v1::EndStay,
+        faults: Faults,
+    ) -> Result<Exit, Failure> {
         let pin = pin(&self.pin)?;
-        let kind = Kind::EndStay(Box::new(v1::EndStay { pin, absence }));
-        self.filing
-            .send(global, RESIDENCE, kind, Faults::default())
-            .await
+        let kind = Kind::EndStay(Box::new(v1::EndStay { pin, ..end }));
+        self.filing.send(global, RESIDENCE, kind, faults).await
     }
 }

@@ -58,8 +58,9 @@ const ROWS: &[Row] = rows! {
      org officer add|update|approve|suspend|resume, purpose add|update|suspend|resume, \
      correction request|uphold|decline, attachment withdraw, document bar|lift-bar, \
      unit merge|split|rename|move|country|reform|withdraw" => json::Accepted;
-    "birth register, death register, stay register|notify, absence declare"
+    "birth register, death register, stay notify, absence declare"
         => json::Accepted, outbox::queue::Shape;
+    "stay register" => json::Accepted, outbox::queue::Shape, moves::Saved;
     "residence get" => residence::One;
     "residence due" => residence::Page;
     "move request|confirm|refuse|withdraw" => moves::Saved, json::Accepted;

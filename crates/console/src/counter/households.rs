@@ -262,6 +262,7 @@ fn with_members(page: &Page, input: &mut Input, (mut fields, kind): Draft) -> Dr
         members: [first].into_iter().chain(others).collect(),
         place: input.place("place"),
         other_pin: input.digits("other_pin"),
+        host: None,
         date: input.date(if is_stay { "from" } else { "date" }),
         until: is_stay.then(|| input.date("until").unwrap_or_default()),
         consented: input.checked("consented"),

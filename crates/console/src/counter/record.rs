@@ -54,6 +54,16 @@ pub(super) async fn details(
     if let (Some(on_form), Some(_)) = (&mut data.household, &residence.household) {
         on_form.head = None;
     }
+    // The summary shows the term in force, and the table all of them.
+    if let (Some(stay), Some(shown)) = (&mut data.temporary_residence, &residence.temporary)
+        && let Some(term) = stay
+            .earlier
+            .iter()
+            .find(|term| term.from == shown.since)
+            .cloned()
+    {
+        *stay = term;
+    }
     Ok(html! {
         (section(page, "counter.personal", person::personal(page, subject, &data), html! {}))
         (family::render(page, subject, &relatives))
@@ -169,6 +179,7 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
         } @else if residence.on_form.is_some() {
             p.muted { (page.t("counter.household_on_form")) }
         }
+        (stays(page, residence))
         @if !residence.short_stays.is_empty() {
             h3 { (page.t("counter.short_stays")) }
             ul {
@@ -176,6 +187,30 @@ fn household(page: &Page, residence: &v1::PersonResidence, relatives: &Relatives
                     li { (page.dated_place(stay.place.as_ref(), stay.from)) " · " (person::period(page, stay.from.as_ref(), stay.until.as_ref())) }
                 }
             }
+        }
+    }
+}
+
+/// Every temporary residence with its host, unless the summary says it all.
+fn stays(page: &Page, residence: &v1::PersonResidence) -> Markup {
+    let has_host = residence.stays.iter().any(|stay| stay.host.is_some());
+    let heads = [
+        "field.temporary_residence",
+        "counter.stay_term",
+        "counter.stay_host",
+    ];
+    html! {
+        @if has_host || residence.stays.len() > 1 {
+            h3 { (page.t("counter.stay_terms")) }
+            (ui::table(page.t("counter.stay_terms"), &heads.map(|key| page.t(key)), html! {
+                @for stay in &residence.stays {
+                    tr {
+                        td { (page.dated_place(stay.place.as_ref(), stay.since)) }
+                        td { (person::period(page, stay.since.as_ref(), stay.until.as_ref())) }
+                        td { @if let Some(host) = &stay.host { (ui::join(" · ", [host.name.clone(), host.pin.clone()])) } }
+                    }
+                }
+            }))
         }
     }
 }

@@ -72,6 +72,7 @@ pub(super) fn period(
         place: input.place("place"),
         from: input.date("from"),
         until: input.date("until"),
+        ..Default::default()
     };
     (fields, Kind::RegisterStay(stay.into()))
 }
@@ -80,6 +81,7 @@ pub(super) fn end_stay<const ABSENCE: bool>(_: &Page, input: &mut Input) -> Draf
     let end = v1::EndStay {
         pin: input.digits("pin"),
         absence: ABSENCE,
+        ..Default::default()
     };
     (
         vec![Field::person("pin", "field.pin")],

@@ -441,10 +441,8 @@ impl Command {
             }
             Self::CorrectPerson(command) => command.since,
             Self::RecordDeath(command) => Some(command.death.date.latest_by(today)),
-            Self::AllotPin(_)
-            | Self::ReestablishPin(_)
-            | Self::EndStay(_)
-            | Self::NameOfficer(_) => Some(today),
+            Self::AllotPin(_) | Self::ReestablishPin(_) | Self::NameOfficer(_) => Some(today),
+            Self::EndStay(command) => Some(command.since(today)),
             Self::LinkPersons(command) => Some(command.date),
             Self::NameForeigner(command) => Some(command.date),
             Self::EndNamedMarriage(command) => {
@@ -558,7 +556,24 @@ impl Command {
             _ => &[],
         };
         let members = members.iter().map(|member| &member.pin);
-        one.into_iter().chain(two).chain(members)
+        let tenants = match self {
+            Self::EndStay(command) => command.others.as_slice(),
+            _ => &[],
+        };
+        one.into_iter().chain(two).chain(members).chain(tenants)
+    }
+
+    /// Whether the command has a field of [`Feature::StayTerms`].
+    fn has_stay_terms(&self) -> bool {
+        let in_data = |data: &PersonData| data.temporary_residence.iter().any(|it| it.has_extras());
+        match self.plain() {
+            Self::RegisterPerson(it) | Self::ImportPerson(it, _) => in_data(&it.data),
+            Self::CorrectPerson(it) => in_data(&it.data),
+            Self::RegisterStay(it) => it.host.is_some(),
+            Self::RequestMove(it) => it.host.is_some(),
+            Self::EndStay(it) => **it != EndStay::new(it.pin, it.absence),
+            _ => false,
+        }
     }
 
     /// The level that a cluster must have before this command may enter its log. A new command,
@@ -582,6 +597,9 @@ impl Command {
 
     /// [`Self::feature_level`], with the settings that a `const fn` cannot read.
     pub(crate) fn required_level(&self) -> FeatureLevel {
+        if self.has_stay_terms() {
+            return Feature::StayTerms.level();
+        }
         let is_new = match self.plain() {
             Self::Directory(it) => it.needs_level_4(None),
             Self::DirectoryWithTerms(_, terms) if terms.max_staleness_seconds.is_some() => {

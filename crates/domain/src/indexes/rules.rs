@@ -79,7 +79,8 @@ impl<'a> Indexer<'a> {
         }
         let (old, new) = (&before.data, &after.data);
         let is_found_alike = (&old.name, old.birth_date, old.places(), before.is_closed())
-            == (&new.name, new.birth_date, new.places(), after.is_closed());
+            == (&new.name, new.birth_date, new.places(), after.is_closed())
+            && (old.stay_terms().map(|it| it.place())).eq(new.stay_terms().map(|it| it.place()));
         let parents =
             [old, new].map(|it| it.mother.as_ref().or(it.father.as_ref()).map(|it| &it.name));
         if !is_found_alike || parents[0] != parents[1] {

@@ -130,8 +130,8 @@ fn places_by_province(data: &PersonData) -> BTreeMap<u8, Vec<Locality>> {
         &data.permanent_residence,
         &data.current_residence,
     ];
-    let stay = data.temporary_residence.as_ref().map(TemporaryStay::place);
-    let places = places.into_iter().chain(stay);
+    let stays = data.stay_terms().map(TemporaryStay::place);
+    let places = places.into_iter().chain(stays);
     let mut places = Vec::from_iter(places.map(|place| Locality::of(place, place)));
     places.sort_unstable();
     places.dedup();

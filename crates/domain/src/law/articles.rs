@@ -210,6 +210,7 @@ pub const ARTICLES: &[Article] = &[
     article(Rule::ResidentsLive, RECORDS, (0, 0, 0), None, (0, 0)),
     article(Rule::NamedOnce, RECORDS, (0, 0, 0), None, (0, 0)),
     article(Rule::HouseholdSize, RECORDS, (0, 0, 0), None, (0, 0)),
+    article(Rule::StayCount, RECORDS, (0, 0, 0), None, (0, 0)),
     article(
         Rule::HeadIsOfAge,
         "Law 68/2020/QH14 Art. 10(2)",

@@ -87,6 +87,8 @@ coded! {
         AwayUnsaid = 32 "AWAY_UNSAID",
         /// Who is a citizen has not lost the nationality.
         NoCitizen = 33 "NO_CITIZEN",
+        /// A record holds a bounded number of temporary residences.
+        StayCount = 34 "STAY_COUNT",
     }
 }
 
@@ -130,6 +132,7 @@ impl Rule {
                 | Self::InVietNam
                 | Self::StayLength
                 | Self::StayElsewhere
+                | Self::StayCount
                 | Self::AbsenceLength
                 | Self::NoticeLength
                 | Self::AwayUnsaid
@@ -201,6 +204,9 @@ impl Rule {
             }
             Self::StayElsewhere => {
                 "a temporary residence must be in a different commune from the permanent one"
+            }
+            Self::StayCount => {
+                "a person has at most 6 temporary residences on record: end one of them first"
             }
             Self::AbsenceLength => {
                 "a declared absence must last at least 12 months, or 3 months for a person liable for duty; there is no minimum for a move"

@@ -592,9 +592,10 @@ fn may_submit(
             Resource::Address(place),
         ) => units.lies_in(place, area),
         (CommandName::EndStay, Resource::Record { data, day }) => {
-            let stay = data.temporary_residence.as_ref();
             is_at_home(units, data, area, *day)
-                || stay.is_some_and(|stay| units.lies_in(stay.place(), area))
+                || data
+                    .stay_terms()
+                    .any(|term| units.lies_in(term.place(), area))
         }
         (
             CommandName::ChangeHead

@@ -1,7 +1,10 @@
 //! The person's record: the items of Law 59/2014/QH13 Art. 9(1) as amended by Law 68/2020/QH14 Art. 37(1), as types that
 //! cannot be wrong.
 
+mod terms;
+
 use std::fmt;
+use std::sync::Arc;
 
 use crate::person::pin::{Cmnd, Pin};
 use crate::residence::domicile::Locality;
@@ -13,8 +16,8 @@ use crate::values::date::{BirthDate, CalendarDate, DeathDate};
 use crate::values::faults::{Fault, FaultReason};
 use crate::values::ids::PersonId;
 use crate::values::limits::{
-    FINDINGS_MAX, HOUSEHOLD_MEMBERS_MAX, HOUSEHOLD_NUMBER_CHARS_MAX, NATIONALITIES_MAX,
-    OTHER_NAME_CHARS_MAX, RELATION_TEXT_CHARS_MAX,
+    FINDINGS_MAX, HOST_CHARS_MAX, HOUSEHOLD_MEMBERS_MAX, HOUSEHOLD_NUMBER_CHARS_MAX,
+    NATIONALITIES_MAX, OTHER_NAME_CHARS_MAX, RELATION_TEXT_CHARS_MAX,
 };
 use crate::values::name::PersonName;
 use crate::values::places::{CountryCode, Place};
@@ -275,6 +278,21 @@ impl fmt::Debug for Household {
     }
 }
 
+/// Who lodges a temporary resident or a guest. It is kept as stated, and links no record.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Host {
+    /// A person or a business.
+    pub name: Text<HOST_CHARS_MAX>,
+    /// The person's PIN, if it was given.
+    pub pin: Option<Pin>,
+}
+
+impl fmt::Debug for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("<host>")
+    }
+}
+
 /// Temporary residence, or temporary absence, at a place over a time.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TemporaryStay {
@@ -282,6 +300,7 @@ pub struct TemporaryStay {
     from: Option<CalendarDate>,
     until: Option<CalendarDate>,
     absence: Option<AbsenceCase>,
+    extras: Option<Arc<terms::Extras>>,
 }
 
 impl TemporaryStay {
@@ -304,6 +323,7 @@ impl TemporaryStay {
             from,
             until,
             absence: None,
+            extras: None,
         })
     }
 
@@ -394,7 +414,8 @@ pub struct PersonData {
     pub marital_status: Option<MaritalStatus>,
     /// k: permanent residence.
     pub permanent_residence: Place,
-    /// Temporary residence (added by Law 68/2020/QH14).
+    /// The temporary residence that begins last (added by Law 68/2020/QH14). The one in force is
+    /// [`TemporaryStay::on`].
     pub temporary_residence: Option<TemporaryStay>,
     /// Declared temporary absence (added by Law 68/2020/QH14).
     pub temporary_absence: Option<TemporaryStay>,
@@ -456,6 +477,13 @@ impl PersonData {
             birth_place: Place::default(),
             contact: Contact::default(),
         }
+    }
+
+    /// The terms of the temporary residence, oldest first.
+    pub fn stay_terms(&self) -> impl Iterator<Item = &TemporaryStay> {
+        self.temporary_residence
+            .iter()
+            .flat_map(TemporaryStay::terms)
     }
 
     /// Every place field, in a fixed order.

@@ -60,9 +60,9 @@ pub(crate) fn true_on_with(
     }
     let data = Arc::make_mut(&mut truth.data);
     for stay in [&mut data.temporary_residence, &mut data.temporary_absence] {
-        if stay.as_ref().is_some_and(|stay| !was_on(stay, day)) {
-            *stay = None;
-        }
+        *stay = stay
+            .take()
+            .and_then(|it| it.on(day).map(TemporaryStay::alone));
     }
     let links = written.links_on(&last.links, day);
     let brings_events = |merge: &Merge| {
@@ -82,10 +82,6 @@ pub(crate) fn true_on_with(
         entered.words = Words::between(&stated, &truth.data);
     }
     Some(PersonVersion { links, ..truth })
-}
-
-fn was_on(stay: &TemporaryStay, day: CalendarDate) -> bool {
-    stay.from().is_none_or(|from| from <= day) && !stay.is_over(day)
 }
 
 /// The versions of one person, from the first one on, for when they were written.

@@ -243,8 +243,8 @@ impl PersonVersion {
         if self.is_closed() {
             return Vec::from_iter(request.filter(|_| self.is_voided()));
         }
-        let stay = data.temporary_residence.as_ref();
-        let stay = stay.map(|stay| {
+        let stays = data.temporary_residence.iter();
+        let stays = stays.flat_map(|it| it.open_ends()).map(|stay| {
             let there = Locality::of(stay.place(), &Place::default());
             // A place without a unit has no office; the home's may end the stay, too.
             let there = if there == Locality::default() {
@@ -257,7 +257,7 @@ impl PersonVersion {
         let absence = data.temporary_absence.as_ref();
         let absence = absence.map(|absence| (absence, home, TaskKind::AbsenceEnds));
         let lives = self.life_status() != LifeStatus::Deceased;
-        let ends = stay.into_iter().chain(absence).filter(|_| lives);
+        let ends = stays.chain(absence).filter(|_| lives);
         let ends = ends.filter_map(|(stay, locality, kind)| {
             Some(Task {
                 locality,

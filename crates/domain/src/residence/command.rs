@@ -2,6 +2,7 @@
 
 use crate::engine::command::provenance::Reason;
 use crate::person::pin::Pin;
+use crate::person::record::Host;
 use crate::residence::household::{AbsenceCase, RelationToHead, ResidenceEnding};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{StayId, Timestamp};
@@ -71,6 +72,8 @@ pub struct RegisterStay {
     pub from: CalendarDate,
     /// Last day.
     pub until: CalendarDate,
+    /// The host of a residence. A renewal without one keeps it.
+    pub host: Option<Host>,
 }
 
 /// Takes a temporary residence or a declared absence off the record: it is over (Law 68/2020/QH14 Art. 29).
@@ -80,6 +83,31 @@ pub struct EndStay {
     pub pin: Pin,
     /// The absence, and not the residence.
     pub absence: bool,
+    /// The persons whose residence at the same address ends too.
+    pub others: Vec<Pin>,
+    /// The first day of the residence to end. None: the one in force, or else the latest.
+    pub from: Option<CalendarDate>,
+    /// The day on which they left. None: the residence no longer holds today.
+    pub last_day: Option<CalendarDate>,
+}
+
+impl EndStay {
+    /// Ends one person's stay today.
+    #[must_use]
+    pub const fn new(pin: Pin, absence: bool) -> Self {
+        Self {
+            pin,
+            absence,
+            others: Vec::new(),
+            from: None,
+            last_day: None,
+        }
+    }
+
+    /// The first day on which the stay no longer holds.
+    pub(crate) fn since(&self, today: CalendarDate) -> CalendarDate {
+        self.last_day.map_or(today, CalendarDate::next)
+    }
 }
 
 /// Enters that an office was told of a stay of fewer than 30 days (Law 68/2020/QH14 Art. 30).

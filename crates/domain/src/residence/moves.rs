@@ -7,8 +7,8 @@ pub use super::state::MoveView;
 
 use crate::values::codes::coded;
 use crate::{
-    CalendarDate, CommandName, HouseholdId, Locality, NewMember, Office, PersonId, Pin, Place,
-    Principal, Reason, SourceDocument, Timestamp,
+    CalendarDate, CommandName, Host, HouseholdId, Locality, NewMember, Office, PersonId, Pin,
+    Place, Principal, Reason, SourceDocument, Timestamp,
 };
 
 /// Where the persons of a request are to live.
@@ -29,6 +29,8 @@ pub struct RequestMove {
     pub members: Vec<NewMember>,
     /// Where to.
     pub destination: Destination,
+    /// The host of a temporary residence.
+    pub host: Option<Host>,
     /// The first day there.
     pub date: CalendarDate,
     /// As for [`RegisterHousehold::consented`](crate::RegisterHousehold::consented).

@@ -114,6 +114,12 @@ impl CalendarDate {
             .unwrap_or(self)
     }
 
+    /// The day before; the first day of the calendar is its own predecessor.
+    #[must_use]
+    pub fn previous(self) -> Self {
+        Self::in_viet_nam(Timestamp(self.midnight_in_viet_nam().0 - 1))
+    }
+
     /// The day so many days later, at most the last one of the calendar. Counts them: for a few.
     #[must_use]
     pub fn days_later(self, days: u16) -> Self {

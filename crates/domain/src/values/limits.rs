@@ -58,6 +58,10 @@ pub const HOUSEHOLD_NUMBER_CHARS_MAX: usize = 40;
 /// Characters in the words of a relation that is none of the listed.
 pub const RELATION_TEXT_CHARS_MAX: usize = 60;
 
+/// Characters in the name of the host of a stay.
+pub const HOST_CHARS_MAX: usize = 200;
+/// Temporary residences on one record, including those that have not begun.
+pub const STAY_TERMS_MAX: usize = 6;
 /// Members of a household: those whom a form names, and those who are registered, with the head.
 pub const HOUSEHOLD_MEMBERS_MAX: usize = 50;
 

@@ -89,6 +89,9 @@ crate::reason_table! {
     DATE_ORDER = "seems to have the month first: write dd/mm/yyyy";
     YEAR_DIGITS = "the year must have four digits";
     PERIOD = "must not be before `from`";
+    TERMS_OVERLAP = "must be in order, and each must end before the next begins";
+    STAY_ONLY = "is only for a temporary residence";
+    CLAIMED_TERM = "must claim one term, without a host";
     STAY_END = "must be given unless the stay is withdrawn";
     RELATION_TEXT = "must be given for the relation OTHER, and only then";
     HEAD_OF_HEAD = "must be empty for the head of the household";

@@ -46,6 +46,7 @@ mod reversals;
 mod scan_policy;
 mod scripts;
 mod second_number;
+mod stay_terms;
 mod story;
 mod told;
 mod truth;

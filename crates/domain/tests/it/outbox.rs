@@ -174,6 +174,7 @@ impl Office {
             place: province(to),
             from: today(),
             until: today().days_later(40),
+            host: None,
         };
         let stay = request(number, "40", Command::RegisterStay(stay.into()));
         Envelope {

@@ -275,10 +275,7 @@ impl Plan {
                 how: ResidenceEnding::DwellingGone,
                 date,
             })),
-            14 => Command::EndStay(Box::new(EndStay {
-                pin,
-                absence: self.stale,
-            })),
+            14 => Command::EndStay(Box::new(EndStay::new(pin, self.stale))),
             _ if self.death == 4 => Command::NotifyStay(Box::new(NotifyStay {
                 pin,
                 place,
@@ -299,6 +296,7 @@ impl Plan {
                 place,
                 from: date,
                 until: date.months_later(6 * u16::from(self.death)),
+                host: None,
             })),
         }
     }

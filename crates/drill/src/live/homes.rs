@@ -162,6 +162,7 @@ impl Village {
             }),
             from: Some(date_to_wire(self.day)),
             until: Some(date_to_wire(until)),
+            ..Default::default()
         }));
         let by = self.office_of(person);
         if self

@@ -49,6 +49,7 @@ impl Village {
             Kind::EndStay(Box::new(v1::EndStay {
                 pin: self.pin(person),
                 absence: false,
+                ..Default::default()
             }))
         } else {
             Kind::RegisterStay(Box::new(v1::RegisterStay {
@@ -60,6 +61,7 @@ impl Village {
                 }),
                 from: Some(date_to_wire(self.day)),
                 until: Some(date_to_wire(self.day.months_later(12))),
+                ..Default::default()
             }))
         };
         if self.write(offices, by, RESIDENCE, kind).await?.is_some() {
@@ -112,6 +114,7 @@ impl Village {
         let ended = Kind::EndStay(Box::new(v1::EndStay {
             pin: self.pin(person),
             absence: true,
+            ..Default::default()
         }));
         let by = self.office_of(person);
         if self.write(offices, by, RESIDENCE, ended).await?.is_some() {

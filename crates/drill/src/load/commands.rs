@@ -317,6 +317,7 @@ pub fn stay(person: &Known, seed: u64, index: u64, ends: bool) -> v1::Command {
         Kind::EndStay(Box::new(v1::EndStay {
             pin: person.pin.clone(),
             absence: false,
+            ..Default::default()
         }))
     } else {
         Kind::RegisterStay(Box::new(v1::RegisterStay {
@@ -331,6 +332,7 @@ pub fn stay(person: &Known, seed: u64, index: u64, ends: bool) -> v1::Command {
                 year: person.day.year + 1,
                 ..person.day
             }),
+            ..Default::default()
         }))
     };
     residence(person, "TT", (seed, index), kind)

@@ -193,7 +193,7 @@ fn stay(
         from: date(form, province.offset(5), faults),
         until: date(form, province.offset(6), faults),
         place: place(form, province),
-        absence: 0,
+        ..Default::default()
     };
     let empty = stay.place.is_none() && stay.from.is_none() && stay.until.is_none();
     (!empty).then_some(stay)

@@ -35,6 +35,7 @@ fn stay(number: u64, area: &str, absence: v1::AbsenceCase) -> Envelope {
         }),
         from: day,
         until: day,
+        ..Default::default()
     })));
     request(number, area, &command)
 }

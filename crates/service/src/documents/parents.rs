@@ -35,10 +35,7 @@ pub(crate) fn as_parent(
 /// A person's addresses, without a temporary residence that is over.
 fn homes(person: &PersonVersion, day: CalendarDate) -> Vec<&Place> {
     let data = &person.data;
-    let stay = data
-        .temporary_residence
-        .iter()
-        .filter(|it| !it.is_over(day));
+    let stay = data.stay_terms().filter(|it| !it.is_over(day));
     let homes = [&data.permanent_residence, &data.current_residence];
     let all = homes.into_iter().chain(stay.map(|it| it.place()));
     all.filter(|it| !it.is_empty()).collect()

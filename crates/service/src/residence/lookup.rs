@@ -9,8 +9,8 @@ use banyan_domain::{
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::{
-    date_from_wire, date_to_wire, household_to_wire, name_to_wire, pin_to_wire, place_to_wire,
-    provenance_to_wire,
+    date_from_wire, date_to_wire, host_to_wire, household_to_wire, name_to_wire, pin_to_wire,
+    place_to_wire, provenance_to_wire,
 };
 use banyan_wire::record::short_stay_to_wire;
 use banyan_wire::v1::{
@@ -18,6 +18,7 @@ use banyan_wire::v1::{
     PersonResidence, Stay,
 };
 
+use super::lodgers;
 use crate::mistakes::amendments::visit_standing;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{denied, is_found, judge_look_up};
@@ -67,6 +68,7 @@ pub(crate) async fn get_residence(
                 let person = view.record_then(&newest, &whose, known_at)?;
                 Told::of(view, person, past)
             })?;
+            reading.read(|view| told.add_temporary(view, (actor, day), &newest, past))?;
         } else if stays.is_empty() {
             return Err(denied(actor, Denial::OutsideArea));
         } else {
@@ -134,11 +136,50 @@ impl Past {
 #[derive(Default)]
 struct Sources {
     permanent: Option<Provenance>,
-    temporary: Option<Provenance>,
+    /// One for each term.
+    stays: Vec<Option<Provenance>>,
     absence: Option<Provenance>,
 }
 
 impl Told {
+    /// Picks the term to lead with from `stays`, and names those who share it now.
+    fn add_temporary(
+        &mut self,
+        view: &ReadView,
+        (actor, today): (&Actor, CalendarDate),
+        newest: &PersonVersion,
+        past: Past,
+    ) -> Result<(), ViewFault> {
+        let Some(residence) = &mut self.residence else {
+            return Ok(());
+        };
+        let day = today.min(CalendarDate::in_viet_nam(past.known_at));
+        let is_open = |stay: &&Stay| {
+            let until = stay.until.as_ref();
+            let until = until.and_then(|until| date_from_wire(until, "until").ok());
+            until.is_none_or(|until| day <= until)
+        };
+        let stays = &residence.stays;
+        residence.temporary = stays.iter().find(is_open).or(stays.last()).cloned();
+        let is_now =
+            past.true_on.is_none() && past.known_at == Timestamp(i64::MAX) && !stays.is_empty();
+        let Some(stay) = newest.data.temporary_residence.as_ref().filter(|_| is_now) else {
+            return Ok(());
+        };
+        let term = stay.on_or_after(today).unwrap_or(stay);
+        for lodger in lodgers::of(view, (actor, today), newest, term)? {
+            if !self.seen.contains(&lodger.person) {
+                self.seen.push(lodger.person);
+            }
+            residence.lodged_with.push(HouseholdMember {
+                pin: pin_to_wire(lodger.pin.as_ref()),
+                name: Some(name_to_wire(&lodger.data.name)),
+                ..HouseholdMember::default()
+            });
+        }
+        Ok(())
+    }
+
     fn of(view: &ReadView, person: PersonId, past: Past) -> Result<Self, ViewFault> {
         let Some(known) = past.person(view, person)? else {
             return Ok(Self::default());
@@ -186,10 +227,11 @@ impl Told {
             pin: found_by(view, &known)?,
             life_status: known.life_status().code(),
             permanent,
-            temporary: stay(
-                data.temporary_residence.as_ref(),
-                sources.temporary.as_ref(),
-            ),
+            temporary: None,
+            stays: (data.stay_terms().zip(&sources.stays))
+                .filter_map(|(term, source)| stay(Some(term), source.as_ref()))
+                .collect(),
+            lodged_with: Vec::new(),
             absence: stay(data.temporary_absence.as_ref(), sources.absence.as_ref()),
             current: place_to_wire(&data.current_residence),
             household,
@@ -207,7 +249,10 @@ impl Told {
 
 impl Sources {
     fn of(view: &ReadView, known: &PersonVersion, past: Past) -> Result<Self, ViewFault> {
-        let mut sources = Self::default();
+        let mut sources = Self {
+            stays: vec![None; known.data.stay_terms().count()],
+            ..Self::default()
+        };
         // On a past day, an item may come from a record that was merged into this one.
         let mut closed = Vec::new();
         for tie in known.closed_records().filter(|_| past.true_on.is_some()) {
@@ -229,8 +274,11 @@ impl Sources {
             }) {
                 sources.permanent = from();
             }
-            if new(|one, other| one.data.temporary_residence == other.data.temporary_residence) {
-                sources.temporary = from();
+            let counts = past.has(since) && (closed.is_empty() || !is_merge);
+            for (term, source) in known.data.stay_terms().zip(&mut sources.stays) {
+                if counts && enters(term, before, version, since) {
+                    *source = from();
+                }
             }
             if new(|one, other| one.data.temporary_absence == other.data.temporary_absence) {
                 sources.absence = from();
@@ -243,6 +291,22 @@ impl Sources {
     }
 }
 
+/// Whether a version entered or changed a term, other than by cutting it short with a later one.
+fn enters(
+    term: &TemporaryStay,
+    before: Option<&PersonVersion>,
+    version: &PersonVersion,
+    since: Option<CalendarDate>,
+) -> bool {
+    let stated_by = |record: &PersonVersion| {
+        let mut terms = record.data.stay_terms();
+        let same = terms.find(|it| it.overlaps(term) && it.place() == term.place());
+        same.map(TemporaryStay::alone)
+    };
+    let (old, new) = (before.and_then(stated_by), stated_by(version));
+    old != new && new.is_some_and(|new| since.is_none_or(|day| !new.is_over(day)))
+}
+
 fn stay(stay: Option<&TemporaryStay>, from: Option<&Provenance>) -> Option<Stay> {
     let stay = stay?;
     let place: &Place = stay.place();
@@ -252,6 +316,7 @@ fn stay(stay: Option<&TemporaryStay>, from: Option<&Provenance>) -> Option<Stay>
         until: stay.until().map(date_to_wire),
         absence: stay.absence().map_or(0, |case| case.code()),
         provenance: from.map(provenance_to_wire),
+        host: stay.host().map(host_to_wire),
     })
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod counts;
 pub(crate) mod guests;
+mod lodgers;
 pub(crate) mod lookup;
 pub(crate) mod moves;
 mod quality;

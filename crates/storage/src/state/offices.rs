@@ -112,7 +112,7 @@ fn enrollment_keys(
             &data.permanent_residence,
             &data.current_residence,
         ];
-        let stay = data.temporary_residence.as_ref().map(|it| it.place());
+        let stay = data.stay_terms().map(|it| it.place());
         places.extend(own.into_iter().chain(stay).map(|it| Locality::of(it, it)));
     }
     Ok(places.into_iter().map(|it| area_key(source, it)).collect())

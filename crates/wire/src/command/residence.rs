@@ -9,7 +9,9 @@ use banyan_domain::{
 
 use super::Faults;
 use crate::gather::Gather;
-use crate::person::{date_to_wire, place_to_wire, read_date, read_place, read_place_or_none};
+use crate::person::{
+    date_to_wire, host_to_wire, place_to_wire, read_date, read_host, read_place, read_place_or_none,
+};
 use crate::v1::{self, command::Kind};
 
 /// Members that a command may name beside the head.
@@ -107,6 +109,10 @@ pub(super) fn read_stay(register: &v1::RegisterStay) -> Result<Command, Faults> 
     if absence.is_none() && place.is_empty() {
         gather.missing("place");
     }
+    let host = gather.maybe("host", register.host.as_ref(), read_host);
+    if absence.is_some() && host.is_some() {
+        gather.add("host", reasons::STAY_ONLY);
+    }
     let whole = move || {
         Some(Command::RegisterStay(Box::new(RegisterStay {
             pin: pin?,
@@ -114,16 +120,40 @@ pub(super) fn read_stay(register: &v1::RegisterStay) -> Result<Command, Faults> 
             place,
             from: from?,
             until: until?,
+            host,
         })))
     };
     gather.finish(whole())
 }
 
 pub(super) fn read_end_stay(end: &v1::EndStay) -> Result<Command, Faults> {
-    let pin = Pin::parse(&end.pin).map_err(|fault| vec![fault.at("pin")])?;
+    let mut gather = Gather::default();
+    let pin = gather.value("pin", Pin::parse(&end.pin));
+    let from = gather.maybe("from", end.from.as_ref(), read_date);
+    let last_day = gather.maybe("last_day", end.last_day.as_ref(), read_date);
+    if end.others.len() > OTHERS_MAX {
+        gather.add("others", reasons::LIST_TOO_LONG.with(&[&OTHERS_MAX]));
+        return gather.finish(None);
+    }
+    let mut others = Vec::with_capacity(end.others.len());
+    for (at, other) in end.others.iter().enumerate() {
+        others.extend(gather.value(&format!("others[{at}]"), Pin::parse(other)));
+    }
+    for (field, is_given) in [
+        ("others", !others.is_empty()),
+        ("from", from.is_some()),
+        ("last_day", last_day.is_some()),
+    ] {
+        if end.absence && is_given {
+            gather.add(field, reasons::STAY_ONLY);
+        }
+    }
     Ok(Command::EndStay(Box::new(EndStay {
-        pin,
+        pin: gather.finish(pin)?,
         absence: end.absence,
+        others,
+        from,
+        last_day,
     })))
 }
 
@@ -239,6 +269,7 @@ pub(super) fn stay_to_wire(register: &RegisterStay) -> Kind {
         place: place_to_wire(&register.place),
         from: Some(date_to_wire(register.from)),
         until: Some(date_to_wire(register.until)),
+        host: register.host.as_ref().map(host_to_wire),
     }))
 }
 
@@ -246,6 +277,13 @@ pub(super) fn end_stay_to_wire(end: &EndStay) -> Kind {
     Kind::EndStay(Box::new(v1::EndStay {
         pin: end.pin.as_str().to_owned(),
         absence: end.absence,
+        others: end
+            .others
+            .iter()
+            .map(|pin| pin.as_str().to_owned())
+            .collect(),
+        from: end.from.map(date_to_wire),
+        last_day: end.last_day.map(date_to_wire),
     }))
 }
 

@@ -21,7 +21,7 @@ enum Member {
     List(Vec<String>),
     Name(Name),
     Place(Place),
-    Stay(Stay),
+    Stay(Box<Stay>),
     Related(Related),
     Household(Box<Household>),
 }
@@ -39,7 +39,9 @@ impl Data {
                 Slot::Name(it) => it.as_ref().map(Name::of).map(Member::Name),
                 Slot::Countries(it) => (!it.is_empty()).then(|| Member::List(it.clone())),
                 Slot::Place(it) => it.as_ref().map(Place::of).map(Member::Place),
-                Slot::Stay(it) => it.as_ref().map(Stay::of).map(Member::Stay),
+                Slot::Stay(it) => it
+                    .as_ref()
+                    .map(|stay| Member::Stay(Box::new(Stay::of(stay)))),
                 Slot::Relative(it) => it.as_ref().map(Related::of).map(Member::Related),
                 Slot::Household(it) => {
                     let household = it.as_ref().map(Household::of);
@@ -135,6 +137,47 @@ pub(super) struct Stay {
     until: Option<String>,
     #[serde(skip_serializing_if = "String::is_empty")]
     absence: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<Host>,
+    /// The temporary residences before this one, oldest first. Only offices see them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    earlier: Vec<EarlierStay>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct EarlierStay {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    place: Option<Place>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    until: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<Host>,
+}
+
+/// Who lodges a temporary resident or a guest, as stated.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StayHost")]
+pub(super) struct Host {
+    name: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pin: String,
+}
+
+impl Host {
+    pub(super) fn of(host: &v1::StayHost) -> Self {
+        Self {
+            name: host.name.clone(),
+            pin: host.pin.clone(),
+        }
+    }
+}
+
+impl std::fmt::Debug for Host {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Host(redacted)")
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -192,11 +235,19 @@ impl Place {
 
 impl Stay {
     pub(super) fn of(stay: &v1::TemporaryStay) -> Self {
+        let earlier = stay.earlier.iter().map(Self::of).map(|term| EarlierStay {
+            place: term.place,
+            from: term.from,
+            until: term.until,
+            host: term.host,
+        });
         Self {
             place: stay.place.as_ref().map(Place::of),
             from: stay.from.as_ref().map(date),
             until: stay.until.as_ref().map(date),
             absence: word(stay.absence().as_str_name(), "ABSENCE_CASE_"),
+            host: stay.host.as_ref().map(Host::of),
+            earlier: earlier.collect(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::data::Host;
 use super::{AsOf, Document, Place, date, full_name, timestamp, word};
 use crate::cards::given;
 use crate::v1;
@@ -27,6 +28,9 @@ pub struct Move {
     pub date: Option<String>,
     /// The last day of a temporary residence.
     pub until: Option<String>,
+    /// The host of a temporary residence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<Host>,
     document: Option<Document>,
     pub requested: Option<MoveStamp>,
     pub closed: Option<MoveStamp>,
@@ -101,6 +105,7 @@ impl Move {
             other_pin: given(request.other_pin),
             date: request.date.as_ref().map(date),
             until: request.until.as_ref().map(date),
+            host: request.host.as_ref().map(Host::of),
             document: it.document.map(|it| Document {
                 kind: word(it.kind().as_str_name(), "DOCUMENT_KIND_"),
                 issued: it.issued.as_ref().map(date),

@@ -4,7 +4,7 @@ use crate::v1;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::data::{Household, Name, Place};
+use super::data::{Host, Household, Name, Place};
 use super::{Provenance, date, word};
 
 /// How a person stands to the registered households.
@@ -27,8 +27,15 @@ pub struct Residence {
     life_status: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     permanent: Option<Stay>,
+    /// The temporary residence in force, or else the next, or else the last.
     #[serde(skip_serializing_if = "Option::is_none")]
     temporary: Option<Stay>,
+    /// Every temporary residence on the record, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stays: Vec<Stay>,
+    /// The others who share `temporary`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lodged_with: Vec<Lodger>,
     #[serde(skip_serializing_if = "Option::is_none")]
     absence: Option<Stay>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -54,9 +61,18 @@ struct Stay {
     until: Option<String>,
     #[serde(skip_serializing_if = "String::is_empty")]
     absence: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<Host>,
     /// From the version that recorded this item.
     #[serde(skip_serializing_if = "Option::is_none")]
     provenance: Option<Provenance>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct Lodger {
+    pin: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<Name>,
 }
 
 /// A stay of fewer than 30 days of which an office was told.
@@ -133,11 +149,17 @@ impl Registered {
 
 impl Residence {
     pub fn of(residence: &v1::PersonResidence) -> Self {
+        let lodgers = residence.lodged_with.iter().map(|member| Lodger {
+            pin: member.pin.clone(),
+            name: member.name.as_ref().map(Name::of),
+        });
         Self {
             pin: residence.pin.clone(),
             life_status: word(residence.life_status().as_str_name(), "LIFE_STATUS_"),
             permanent: residence.permanent.as_ref().map(Stay::of),
             temporary: residence.temporary.as_ref().map(Stay::of),
+            stays: residence.stays.iter().map(Stay::of).collect(),
+            lodged_with: lodgers.collect(),
             absence: residence.absence.as_ref().map(Stay::of),
             current: residence.current.as_ref().map(Place::of),
             household: residence.household.as_ref().map(Together::of),
@@ -158,6 +180,7 @@ impl Stay {
             since: stay.since.as_ref().map(date),
             until: stay.until.as_ref().map(date),
             absence: word(stay.absence().as_str_name(), "ABSENCE_CASE_"),
+            host: stay.host.as_ref().map(Host::of),
             provenance: stay.provenance.as_ref().map(Provenance::of),
         }
     }

@@ -1,6 +1,7 @@
 //! Reads what a request claims about a person.
 
 use banyan_domain::sharing::{Claim, ClaimedRelative};
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{Cmnd, CountryCode, PersonField, Pin};
 
 use super::{
@@ -46,6 +47,10 @@ pub fn claim_from_wire(
 }
 
 fn read_stay(stay: &v1::TemporaryStay) -> Result<Claim, Faults> {
+    // A claim about what agencies cannot see must not count as matched.
+    if stay.host.is_some() || !stay.earlier.is_empty() {
+        return Err(vec![Fault::new("", reasons::CLAIMED_TERM)]);
+    }
     let mut gather = Gather::default();
     let claim = Claim::Stay {
         place: read_place_or_none(&mut gather, "place", stay.place.as_ref()),

@@ -9,7 +9,7 @@ use banyan_domain::{
 
 use super::{
     Faults, Slot, birth_date_to_wire, household_to_wire, name_to_wire, nationalities_to_wire,
-    place_to_wire, read_birth_date, read_household, read_name, read_nationalities,
+    place_to_wire, read_absence, read_birth_date, read_household, read_name, read_nationalities,
     read_place_or_none, read_related, read_stay, related_to_wire, stay_to_wire,
 };
 use crate::gather::Gather;
@@ -179,7 +179,7 @@ pub(crate) fn read_person_data(data: &v1::PersonData) -> Result<PersonData, Faul
     let temporary_absence = gather.maybe(
         "temporary_absence",
         data.temporary_absence.as_ref(),
-        read_stay,
+        read_absence,
     );
     let current_residence = read_place_or_none(
         &mut gather,

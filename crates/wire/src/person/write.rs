@@ -1,8 +1,8 @@
 //! The person's record from the domain to the wire.
 
 use banyan_domain::{
-    AbsenceCase, BirthDate, CalendarDate, CountryCode, Death, DistrictCode, Finding, Household,
-    HouseholdId, Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance,
+    AbsenceCase, BirthDate, CalendarDate, CountryCode, Death, DistrictCode, Finding, Host,
+    Household, HouseholdId, Link, Nationalities, PersonName, PersonVersion, Pin, Place, Provenance,
     ProvinceCode, RelatedPerson, Residence, ResidenceEnding, Role, SourceDocument, TemporaryStay,
     Text, Timestamp, VersionNumber, WardCode,
 };
@@ -253,6 +253,17 @@ pub fn stay_to_wire(stay: &TemporaryStay) -> v1::TemporaryStay {
         from: stay.from().map(date_to_wire),
         until: stay.until().map(date_to_wire),
         absence: stay.absence().map_or(0, AbsenceCase::code),
+        host: stay.host().map(host_to_wire),
+        earlier: stay.earlier().iter().map(stay_to_wire).collect(),
+    }
+}
+
+/// The host of a stay for the wire.
+#[must_use]
+pub fn host_to_wire(host: &Host) -> v1::StayHost {
+    v1::StayHost {
+        name: host.name.as_str().to_owned(),
+        pin: pin_to_wire(host.pin.as_ref()),
     }
 }
 

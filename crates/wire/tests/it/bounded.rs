@@ -148,6 +148,7 @@ fn full_form() -> v1::SubmitRequest {
         from: date(),
         until: date(),
         absence: 0,
+        ..Default::default()
     });
     let data = v1::PersonData {
         name: name(),

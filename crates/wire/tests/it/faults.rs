@@ -52,6 +52,7 @@ fn every_fault_is_named_by_its_path() {
             from: date(2020, 5, 0),
             until: date(2020, 2, 30),
             absence: 0,
+            ..Default::default()
         }),
         father: Some(v1::RelatedPerson {
             pin: String::from("123"),

@@ -10,7 +10,7 @@ use banyan_domain::{
     AbsenceCase, Actor, AllotPin, AnnulDeath, AreaCode, BirthDate, BloodGroup, CalendarDate, Cmnd,
     Command, CommandHead, CommandName, Contact, CorrectPerson, CountryCode, Death, DeathKind,
     DistrictCode, DocumentKind, DocumentNumber, EmailAddress, EndLink, Envelope, Ethnicity,
-    Finding, FindingCode, Fingerprint, Household, IdempotencyKey, LegalBasis, Link, LinkEnd,
+    Finding, FindingCode, Fingerprint, Host, Household, IdempotencyKey, LegalBasis, Link, LinkEnd,
     LinkEnding, LinkPersons, MaritalStatus, MobileNumber, Nationalities, NodeId, Numbering, Office,
     PersonData, PersonId, PersonName, PersonRef, PersonVersion, Pin, Place, Position, Principal,
     Provenance, ProvinceCode, RecordDeath, RegisterBirth, RegisterPerson, RelatedPerson, Relation,
@@ -126,6 +126,23 @@ fn household() -> BoxedStrategy<Household> {
         .boxed()
 }
 
+fn host() -> BoxedStrategy<Host> {
+    (text(), of(pin()))
+        .prop_map(|(name, pin)| Host { name, pin })
+        .boxed()
+}
+
+/// A temporary residence, with the earlier term if that ends in time.
+fn hosted_stay() -> BoxedStrategy<TemporaryStay> {
+    (stay(), of(host()), stay(), of(host()))
+        .prop_map(|(last, host, earlier, earlier_host)| {
+            let last = last.hosted_by(host);
+            let both = last.clone().after(&[earlier.hosted_by(earlier_host)]);
+            both.unwrap_or(last)
+        })
+        .boxed()
+}
+
 fn stay() -> BoxedStrategy<TemporaryStay> {
     let days = (of(date()), of(date()), of(select(AbsenceCase::ALL)));
     (place(), days)
@@ -158,7 +175,7 @@ pub(crate) fn data() -> BoxedStrategy<PersonData> {
     let identity = (name(), birth_date(), select(Sex::ALL), nationalities());
     let places = (
         [place(), place(), place(), place(), place()],
-        of(stay()),
+        of(hosted_stay()),
         of(stay()),
     );
     let codes = (

@@ -31,11 +31,22 @@ pub(crate) fn card(residence: &v1::PersonResidence, units: &Named) -> String {
         rows.row("permanent residence", &told);
     }
     household_rows(&mut rows, residence);
-    stay_rows(
-        &mut rows,
-        "temporary residence",
-        residence.temporary.as_ref(),
-    );
+    // A node of release 0.4.0 sends only `temporary`.
+    let only = residence
+        .temporary
+        .iter()
+        .filter(|_| residence.stays.is_empty());
+    for stay in residence.stays.iter().chain(only) {
+        stay_rows(&mut rows, "temporary residence", Some(stay));
+        let is_shared = residence.temporary.as_ref() == Some(stay);
+        for lodger in residence.lodged_with.iter().filter(|_| is_shared) {
+            let name = lodger.name.as_ref().map(banyan_wire::json::full_name);
+            rows.row(
+                "  with",
+                &format!("{} {}", lodger.pin, name.unwrap_or_default()),
+            );
+        }
+    }
     stay_rows(&mut rows, "declared absent, to", residence.absence.as_ref());
     rows.place("lives at", residence.current.as_ref());
     for stay in residence.short_stays.iter().take(STAYS_SHOWN) {
@@ -62,7 +73,7 @@ pub(crate) fn places(
         &residence.temporary,
         &residence.absence,
     ];
-    let stays = stays.into_iter().flatten();
+    let stays = stays.into_iter().flatten().chain(&residence.stays);
     let places = stays.filter_map(|stay| {
         let written = stay.provenance.as_ref().map(super::written);
         Some((stay.place.clone()?, written))
@@ -102,6 +113,9 @@ fn stay_rows(rows: &mut Rows<'_>, label: &str, stay: Option<&v1::Stay>) {
     }
     if let Some(until) = &stay.until {
         rows.row("  until", &date(until));
+    }
+    if let Some(host) = &stay.host {
+        rows.row("  host", format!("{} {}", host.name, host.pin).trim_end());
     }
     let case = word(stay.absence().as_str_name(), "ABSENCE_CASE_");
     rows.row("  declared as", &case.replace('_', " "));

@@ -8,6 +8,7 @@ use crate::law::Rule;
 use crate::law::policy::{Denial, Resource};
 use crate::residence::moves::Destination;
 use crate::residence::rules::permanent::{is_newborn_of, is_newest};
+use crate::residence::rules::stay_end;
 use crate::{
     CalendarDate, Command, Envelope, PersonId, PersonRef, PersonVersion, Rejection, View, ViewFault,
 };
@@ -26,7 +27,11 @@ impl Command {
             members.map(|(at, it)| (format!("members[{at}].pin"), PersonRef::Pin(it.pin)));
         let other = self.judged_with().map(|it| ("other_pin".to_owned(), it));
         let subject = subject.map(|it| ("pin".to_owned(), it));
-        subject.into_iter().chain(members).chain(other).collect()
+        let tenants = self.others().filter(|_| matches!(self, Self::EndStay(_)));
+        let tenants = tenants.enumerate();
+        let tenants = tenants.map(|(at, pin)| (format!("others[{at}]"), PersonRef::Pin(*pin)));
+        let all = subject.into_iter().chain(members).chain(tenants);
+        all.chain(other).collect()
     }
 }
 
@@ -69,8 +74,15 @@ pub fn persons_concerned(
             persons.push(person);
         }
     }
+    let obstacle = match &envelope.command {
+        Command::EndStay(it) if !it.others.is_empty() && persons.len() > it.others.len() => {
+            stay_end::terms(&work, it, &persons).err()
+        }
+        _ => None,
+    };
     for (at, path) in paths.into_iter().enumerate() {
         let is_concerned = match rule {
+            _ if let Some(obstacle) = &obstacle => obstacle.at == at,
             Some(rule) => breaks(&work, rule, &persons, at)?,
             None if let Rejection::MoveRefused { field, .. } = rejection => *field == path,
             None => is_about(&work, rejection, &persons, at),
@@ -110,6 +122,7 @@ fn breaks(
             matches!(&it.destination, Destination::Temporary(place, _) if work.units.is_same_commune(place, home))
         }
         (Command::RegisterHousehold(it), Rule::EndsAfterBeginning) => !is_newest(person, it.date),
+        (Command::RequestMove(_), Rule::StayCount) => false,
         (_, Rule::ResidentsLive) => person.death.is_some(),
         (_, Rule::NamedOnce) => persons[..at].iter().any(|it| it.person == person.person),
         _ => at == 0,

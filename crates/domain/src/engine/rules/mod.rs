@@ -46,7 +46,7 @@ use crate::person::rules::{
     correction, deferred_pin, earlier_record, reestablishment, registration,
 };
 use crate::registers::rules::{attachments, correction_request, officer, parent_bar};
-use crate::residence::rules::{moves, notice, permanent, stay};
+use crate::residence::rules::{moves, notice, permanent, stay, stay_end};
 use crate::sharing::rules::{directory, drafts, two_officers};
 use crate::units::{Units, rules as reform};
 use crate::values::date::CalendarDate;
@@ -227,7 +227,7 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
             Command::AnswerMove(command) => moves::answer(work, command)?,
             Command::EndResidence(command) => permanent::end(work, command)?,
             Command::RegisterStay(command) => stay::register(work, command)?,
-            Command::EndStay(command) => stay::end(work, command)?,
+            Command::EndStay(command) => stay_end::decide(work, command)?,
             Command::NotifyStay(command) => notice::enter(work, command)?,
             Command::AmendStay(command) => notice::amend(work, command)?,
             Command::RevertEvent(command) => reversal::decide(work, command)?,

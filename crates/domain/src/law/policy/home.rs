@@ -36,8 +36,8 @@ pub fn is_at_home(
     if units.province_of(&data.permanent_residence).is_some() {
         return units.lies_in(&data.permanent_residence, area);
     }
-    let stay = data.temporary_residence.as_ref();
-    stay.is_some_and(|stay| !stay.is_over(day) && units.lies_in(stay.place(), area))
+    data.stay_terms()
+        .any(|term| !term.is_over(day) && units.lies_in(term.place(), area))
         || units.lies_in(&data.birth_registration_place, area)
 }
 
@@ -48,11 +48,8 @@ pub(crate) fn stays_in(
     area: AreaCode,
     day: CalendarDate,
 ) -> bool {
-    data.temporary_residence.as_ref().is_some_and(|stay| {
-        stay.from().is_none_or(|from| from <= day)
-            && !stay.is_over(day)
-            && units.lies_in(stay.place(), area)
-    })
+    let term = data.temporary_residence.as_ref().and_then(|it| it.on(day));
+    term.is_some_and(|term| units.lies_in(term.place(), area))
 }
 
 pub(crate) fn record_lies_in(
@@ -76,9 +73,11 @@ pub(crate) fn addresses_lie_in(
     area: AreaCode,
     day: Option<CalendarDate>,
 ) -> bool {
-    let stay = stay.filter(|stay| day.is_none_or(|day| !stay.is_over(day)));
+    let stays_there = |term: &TemporaryStay| {
+        day.is_none_or(|day| !term.is_over(day)) && units.lies_in(term.place(), area)
+    };
     // Most people's places are equal, and resolving one is the expensive part.
     let lies_in =
         |at: usize| !places[..at].contains(&places[at]) && units.lies_in(places[at], area);
-    (0..places.len()).any(lies_in) || stay.is_some_and(|stay| units.lies_in(stay.place(), area))
+    (0..places.len()).any(lies_in) || stay.is_some_and(|stay| stay.terms().any(stays_there))
 }

@@ -34,7 +34,7 @@ pub(crate) fn is_let_go(
         !lives_somewhere && units.province_of(&data.birth_registration_place).is_none();
     is_at_home(units, data, area, day)
         || absence.is_some_and(goes_there)
-        || stay.is_some_and(stays_there)
+        || stay.is_some_and(|stay| stay.live_terms(day).any(stays_there))
         || homeless && (with_parent || ended || from_nowhere)
 }
 

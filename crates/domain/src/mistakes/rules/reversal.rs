@@ -13,6 +13,7 @@ mod links;
 mod parting;
 mod reinstatement;
 mod residence;
+mod stays;
 
 pub(crate) use parting::part;
 

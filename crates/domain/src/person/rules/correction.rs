@@ -1,5 +1,7 @@
 //! Correction of a record, or a lawful change from a day on: a new version, while the old one stays.
 
+use std::sync::Arc;
+
 use banyan_seeded_bugs::{SeededBug, planted};
 
 use super::{dated_change, findings};
@@ -30,6 +32,8 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
         false => None,
     };
     let command = restored.as_ref().unwrap_or(command);
+    let completed = with_stored_terms(&current.data, command);
+    let command = completed.as_ref().unwrap_or(command);
     if let Err(rejection) = allowed(work, command, &current)
         && !work.settles(&current)?
     {
@@ -100,6 +104,20 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
         change.then(card_of_closed(work, &current, cmnd)?);
     }
     Ok(Ok(change))
+}
+
+/// Keeps the hosts and earlier terms that a list or an older client does not send back. A
+/// correction without a stay removes the last term only.
+fn with_stored_terms(stored: &PersonData, command: &CorrectPerson) -> Option<CorrectPerson> {
+    let stored = stored.temporary_residence.as_ref();
+    let stored = stored.filter(|stay| stay.has_extras())?;
+    let mut command = command.clone();
+    let stay = &mut Arc::make_mut(&mut command.data).temporary_residence;
+    *stay = match stay.take() {
+        Some(sent) => Some(sent.completed_from(stored)),
+        None => stored.retain(|term| term.from() != stored.from()),
+    };
+    Some(command)
 }
 
 fn allowed(

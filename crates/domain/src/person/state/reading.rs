@@ -122,11 +122,13 @@ pub fn read(
     if data.marital_status == Some(MaritalStatus::DivorcedOrWidowed) {
         data.spouse = None;
     }
-    let other_stay = data.temporary_residence.take_if(|it| !covers(it, day));
+    let stay = data.temporary_residence.take();
+    let mut term = stay.and_then(|it| it.on_or_after(day).map(TemporaryStay::alone));
+    data.temporary_residence = term.take_if(|it| it.has_begun(day));
     Ok(Reading {
         relatives: resolve_relatives(view, &mut record, is_newest)?,
         marriage_end: marriage::end(view, stored, day)?,
-        later_stay: other_stay.filter(|it| !it.is_over(day)),
+        later_stay: term,
         inferred: certainty::inferred(view, stored)?,
         former_representative,
         record,
@@ -160,10 +162,7 @@ pub fn read_for_office(
 /// else the current one.
 #[must_use]
 pub fn card_residence(data: &PersonData, day: CalendarDate) -> Option<(PersonField, &Place)> {
-    let stay = data
-        .temporary_residence
-        .as_ref()
-        .filter(|it| covers(it, day));
+    let stay = data.temporary_residence.as_ref().and_then(|it| it.on(day));
     let places = [
         Some((PersonField::PermanentResidence, &data.permanent_residence)),
         stay.map(|it| (PersonField::TemporaryResidence, it.place())),
@@ -232,18 +231,16 @@ impl Reading {
         Some(&self.record.data.permanent_residence).filter(|it| !has_ended && !it.is_empty())
     }
 
-    /// Includes a temporary residence that begins after the day.
+    /// Includes the next temporary residence if none is in force, and leaves out the host. This is
+    /// what the feed compares and shows.
     #[must_use]
     pub fn with_later_stay(mut self) -> Self {
-        if let Some(stay) = self.later_stay.take() {
-            Arc::make_mut(&mut self.record.data).temporary_residence = Some(stay);
+        let in_force = self.record.data.temporary_residence.clone();
+        if let Some(stay) = in_force.or(self.later_stay.take()) {
+            Arc::make_mut(&mut self.record.data).temporary_residence = Some(stay.hosted_by(None));
         }
         self
     }
-}
-
-fn covers(stay: &TemporaryStay, day: CalendarDate) -> bool {
-    !stay.is_over(day) && stay.from().is_none_or(|from| from <= day)
 }
 
 /// Returns the doubts that follow from the version alone.

@@ -5,3 +5,4 @@ pub(crate) mod moves;
 pub(crate) mod notice;
 pub(crate) mod permanent;
 pub(crate) mod stay;
+pub(crate) mod stay_end;

@@ -16,8 +16,7 @@ use crate::residence::moves::{
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::sharing::rules::directory::enabled;
 use crate::{
-    Accepted, Command, CommandName, Locality, Mutation, PersonVersion, Place, Rejection, UnitsOn,
-    ViewFault,
+    Accepted, Command, CommandName, Locality, Mutation, PersonVersion, Place, Rejection, ViewFault,
 };
 
 pub(crate) fn request(work: &Work<'_>, command: &RequestMove) -> Decided {
@@ -66,7 +65,7 @@ pub(crate) fn request(work: &Work<'_>, command: &RequestMove) -> Decided {
         let register = Action::Submit(CommandName::RegisterHousehold);
         Ok(Mover {
             person: person.person,
-            home: home(work.units, person),
+            home: home(work, person),
             state: match decide(work.units, &work.envelope.actor, register, &resource) {
                 Ok(_) => MoverState::Exempt,
                 Err(_) => MoverState::Waiting,
@@ -218,9 +217,11 @@ fn store(before: Option<&Move>, request: Move) -> Vec<Mutation> {
 }
 
 /// The units whose office confirms that a person leaves.
-fn home(units: UnitsOn<'_>, person: &PersonVersion) -> Locality {
-    let data = &person.data;
-    let stay = data.temporary_residence.as_ref().map(|it| it.place());
+fn home(work: &Work<'_>, person: &PersonVersion) -> Locality {
+    let (units, data) = (work.units, &person.data);
+    let stay = data.temporary_residence.as_ref();
+    let stay = stay.and_then(|it| it.live_terms(work.today()).next());
+    let stay = stay.map(|it| it.place());
     let places = [&data.permanent_residence, &data.birth_registration_place];
     let known = places
         .into_iter()

@@ -354,9 +354,9 @@ pub(crate) fn end(work: &Work<'_>, command: &EndResidence) -> Decided {
 /// What the record says against the ground on which a residence is to end.
 fn against_ground(command: &EndResidence, data: &PersonData, today: CalendarDate) -> Vec<Rule> {
     let mut held = Held::on(today);
-    let says_where = [&data.temporary_absence, &data.temporary_residence]
-        .into_iter()
-        .flatten()
+    let says_where = data
+        .stay_terms()
+        .chain(&data.temporary_absence)
         .any(|stay| {
             // It must lie in the twelve months before that day, if only in part.
             let silent_for_a_year = stay.until().map(|until| until.months_later(12));
@@ -538,10 +538,12 @@ pub(crate) fn enter(
     };
     version.residence = Some(Residence::Registered { household, since });
     let same_commune = |other: &Place| units.is_same_commune(place, other);
-    let stay = data.temporary_residence.as_ref();
     // Art. 29(1): whoever is registered where he stayed stays there no more.
-    if stay.is_some_and(|stay| same_commune(stay.place())) {
-        data.temporary_residence = None;
+    if data.stay_terms().any(|term| same_commune(term.place())) {
+        let stay = data.temporary_residence.take();
+        data.temporary_residence = stay
+            .and_then(|stay| stay.pruned(date, date))
+            .and_then(|stay| stay.retain(|term| !same_commune(term.place())));
         data.current_residence = place.clone();
     }
     if !stays {

@@ -1,11 +1,12 @@
-//! Temporary residences and declared absences: put on record, renewed, taken off (Law 68/2020/QH14 Art. 27 to 31).
+//! Temporary residences and declared absences: put on record and renewed (Law 68/2020/QH14 Art. 27 to 31).
 
 use std::sync::Arc;
 
 use super::permanent::is_livable;
+use crate::engine::command::RegisterStay;
 use crate::engine::command::rejection::Rejection;
-use crate::engine::command::{EndStay, RegisterStay};
 use crate::engine::event::EventKind;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::law::policy::Resource;
@@ -15,6 +16,8 @@ use crate::person::version::PersonVersion;
 use crate::residence::household::AbsenceCase;
 use crate::units::UnitsOn;
 use crate::values::date::CalendarDate;
+use crate::values::limits::STAY_TERMS_MAX;
+use crate::values::places::Place;
 
 /// Days that a temporary residence has at least.
 const STAY_DAYS: u16 = 30;
@@ -42,7 +45,9 @@ pub(crate) fn registered(
 ) -> Result<PersonVersion, Vec<Rule>> {
     let renewed = renewed(command, current);
     let rules = broken(work, command, current, renewed.is_some());
-    let from = renewed.unwrap_or(command.from);
+    let from = renewed
+        .and_then(TemporaryStay::from)
+        .unwrap_or(command.from);
     let place = command.place.clone();
     let stay = match TemporaryStay::new(place, Some(from), Some(command.until)) {
         Ok(stay) if rules.is_empty() => stay,
@@ -54,11 +59,35 @@ pub(crate) fn registered(
     match command.absence {
         Some(case) => data.temporary_absence = Some(stay.declared_as(case)),
         None => {
-            leave(work.units, data);
-            data.temporary_residence = Some(stay);
+            let host = command.host.as_ref();
+            let host = host.or(renewed.and_then(TemporaryStay::host));
+            enter(work, data, stay.hosted_by(host.cloned()), command.from)?;
         }
     }
     Ok(version)
+}
+
+/// Adds a term to a record from the day `since`. Below feature level 5, it replaces the known one.
+fn enter(
+    work: &Work<'_>,
+    data: &mut PersonData,
+    term: TemporaryStay,
+    since: CalendarDate,
+) -> Result<(), Vec<Rule>> {
+    let known = data.temporary_residence.take();
+    for old in known.iter().flat_map(TemporaryStay::terms) {
+        leave(work.units, data, old.place());
+    }
+    data.temporary_residence = match known.filter(|_| work.has(Feature::StayTerms)) {
+        Some(known) => known
+            .with_term(&term)
+            .and_then(|all| all.pruned(work.today(), since)),
+        None => Some(term),
+    };
+    match data.stay_terms().count() <= STAY_TERMS_MAX {
+        true => Ok(()),
+        false => Err(vec![Rule::StayCount]),
+    }
 }
 
 /// What policy judges: of an absence the record, of a residence also where it is.
@@ -81,36 +110,10 @@ pub(crate) fn judged<'a>(
     }
 }
 
-pub(crate) fn end(work: &Work<'_>, command: &EndStay) -> Decided {
-    let current = match work.on_record(&command.pin.into())? {
-        Ok(current) => current,
-        Err(rejection) => return Ok(Err(rejection)),
-    };
-    let data = &current.data;
-    let ends = if command.absence {
-        &data.temporary_absence
-    } else {
-        &data.temporary_residence
-    };
-    if ends.is_none() {
-        return Ok(Err(Rejection::NotResident));
-    }
-    let mut version = work.successor(&current);
-    let data = Arc::make_mut(&mut version.data);
-    if command.absence {
-        data.temporary_absence = None;
-    } else {
-        leave(work.units, data);
-    }
-    Ok(Ok(changed(&current, version)))
-}
-
-/// Takes a temporary residence off a record. Whoever was said to live there lives at home: what stands there opens the record to the office of that place.
-fn leave(units: UnitsOn<'_>, data: &mut PersonData) {
-    let Some(stay) = data.temporary_residence.take() else {
-        return;
-    };
-    let (place, current) = (stay.place(), &data.current_residence);
+/// Resets a stored current address that names the place of a stay, because it would keep the record
+/// open to that place's office.
+pub(super) fn leave(units: UnitsOn<'_>, data: &mut PersonData, place: &Place) {
+    let current = &data.current_residence;
     if current == place || units.is_same_commune(current, place) {
         data.current_residence = data.permanent_residence.clone();
     }
@@ -121,18 +124,22 @@ fn changed(current: &PersonVersion, version: PersonVersion) -> Change {
     Change::new(Vec::new(), Some(current), version, event)
 }
 
-/// Since when the person stays there already, if this goes on without a gap.
-fn renewed(command: &RegisterStay, current: &PersonVersion) -> Option<CalendarDate> {
-    let data = &current.data;
-    let known = match command.absence {
-        Some(_) => &data.temporary_absence,
-        None => &data.temporary_residence,
-    };
-    let known = known.as_ref()?;
-    let same = *known.place() == command.place && known.absence() == command.absence;
-    let (from, until) = known.from().zip(known.until())?;
-    let goes_on = from <= command.from && command.from <= until.next();
-    (same && goes_on).then_some(from)
+/// The stay or absence on record, whichever the command is about.
+fn known<'a>(command: &RegisterStay, current: &'a PersonVersion) -> Option<&'a TemporaryStay> {
+    match command.absence {
+        Some(_) => current.data.temporary_absence.as_ref(),
+        None => current.data.temporary_residence.as_ref(),
+    }
+}
+
+/// The term at the same place that this continues without a gap.
+fn renewed<'a>(command: &RegisterStay, current: &'a PersonVersion) -> Option<&'a TemporaryStay> {
+    known(command, current)?.terms().rfind(|term| {
+        let days = term.from().zip(term.until());
+        *term.place() == command.place
+            && term.absence() == command.absence
+            && days.is_some_and(|(from, until)| (from..=until.next()).contains(&command.from))
+    })
 }
 
 /// The rules that this stay would break.
@@ -146,12 +153,11 @@ fn broken(
     let mut held = Held::on(work.day_received());
     held.to(Rule::ResidentsLive, current.death.is_none());
     // An old paper that is entered late does not end what holds by now.
-    let known = match command.absence {
-        Some(_) => &current.data.temporary_absence,
-        None => &current.data.temporary_residence,
+    let has_terms = command.absence.is_none() && work.has(Feature::StayTerms);
+    let is_newer = |term: &TemporaryStay| {
+        term.from() > Some(from) && (!has_terms || term.has_begun(work.today()))
     };
-    let known = known.as_ref().and_then(TemporaryStay::from);
-    let newer = known.is_some_and(|known| from < known);
+    let newer = known(command, current).is_some_and(|stay| stay.terms().any(is_newer));
     held.to(Rule::EndsAfterBeginning, from <= command.until && !newer);
     let Some(case) = command.absence else {
         let home = &current.data.permanent_residence;

@@ -104,7 +104,13 @@ impl PlaceOf {
         (person, last): (PersonId, VersionNumber),
         place: &Place,
     ) -> Result<Option<PersonVersion>, ViewFault> {
-        let has = |it: &PersonVersion| self.get(it).is_some_and(|it| same_units(it, place));
+        let has = |version: &PersonVersion| match self {
+            Self::Field(PersonField::TemporaryResidence) => {
+                let mut terms = version.data.stay_terms();
+                terms.any(|term| same_units(term.place(), place))
+            }
+            _ => self.get(version).is_some_and(|it| same_units(it, place)),
+        };
         let mut later: Option<PersonVersion> = None;
         let mut reverted = Vec::new();
         for number in (1..=last.get()).rev() {
@@ -112,7 +118,7 @@ impl PlaceOf {
             let amends = earlier.as_ref().and_then(|it| it.revision.amends);
             reverted.extend(amends.filter(|it| it.date.is_none()).map(|it| it.event));
             if let (Some(before), Some(after)) = (&earlier, &later)
-                && (!has(before) || self.is_registered_anew(before, after))
+                && (!has(before) || self.is_registered_anew(before, after, place))
             {
                 break;
             }
@@ -128,7 +134,12 @@ impl PlaceOf {
     }
 
     /// A successor often keeps the old ward's code, so settling there may change no code.
-    fn is_registered_anew(self, before: &PersonVersion, after: &PersonVersion) -> bool {
+    fn is_registered_anew(
+        self,
+        before: &PersonVersion,
+        after: &PersonVersion,
+        place: &Place,
+    ) -> bool {
         use CommandName::{
             ConfirmMove, DeclareAbsence, JoinHousehold, RegisterHousehold, RegisterStay,
             RequestMove,
@@ -139,7 +150,12 @@ impl PlaceOf {
             (
                 Self::Field(PersonField::TemporaryResidence),
                 RegisterStay | RequestMove | ConfirmMove,
-            ) => old.temporary_residence != new.temporary_residence,
+            ) => {
+                let stay = new.temporary_residence.as_ref();
+                let entered = stay.zip(after.since).and_then(|(stay, day)| stay.on(day));
+                old.temporary_residence != new.temporary_residence
+                    && entered.is_none_or(|term| same_units(term.place(), place))
+            }
             (_, RegisterHousehold | JoinHousehold | RequestMove | ConfirmMove) => {
                 self.is_home_in(after)
                     && after

@@ -47,6 +47,8 @@ const WEIGHTS: &[(usize, &[CommandName])] = &[
             ApplyForCard,
             RequestMove,
             ConfirmMove,
+            RegisterStay,
+            EndStay,
         ],
     ),
     (
@@ -64,9 +66,7 @@ const WEIGHTS: &[(usize, &[CommandName])] = &[
     (
         1,
         &[
-            RegisterStay,
             DeclareAbsence,
-            EndStay,
             EndAbsence,
             NotifyStay,
             AmendStay,
@@ -739,6 +739,13 @@ impl Events {
         let words = match name {
             RegisterHousehold => format!("on: {date}; place: {place}{listed}"),
             ChangeHead => format!("on: {date}{listed}"),
+            RegisterStay => self.stay(person, &place, date)?,
+            RequestMove if self.one_in(3) => {
+                let stay = self.stay(person, &place, date)?.replace("from:", "on:");
+                let all = format!("{whose} HEAD, {members}");
+                format!("{stay}; members: {}", all.trim_end_matches(", "))
+            }
+            EndStay => self.end_of_stay(person, town)?,
             RequestMove => {
                 let (ward, all) = (place.split('/').nth(2)?, format!("{whose} HEAD, {members}"));
                 format!(
@@ -759,7 +766,7 @@ impl Events {
                 "on: {date}; how: {}",
                 self.pick(["SETTLED_ABROAD", "LEASE_OVER"])?
             ),
-            RegisterStay | DeclareAbsence => format!(
+            DeclareAbsence => format!(
                 "place: {place}; from: {date}; until: {}",
                 date.months_later(20)
             ),
@@ -767,6 +774,51 @@ impl Events {
             _ => return Some(format!("pin: {whose}")),
         };
         Some(format!("pin: {whose}; {words}"))
+    }
+
+    /// A stay from `date`, one that begins later, or a renewal.
+    fn stay(&mut self, person: &PersonVersion, place: &str, date: CalendarDate) -> Option<String> {
+        let known = self.pick(person.data.stay_terms());
+        let (place, from) = match (self.below(3), known) {
+            (0, Some(term)) => (told_place(term.place()), term.until()?.next()),
+            (1, _) => (
+                place.to_owned(),
+                date.days_later(61 + self.below(200) as u16),
+            ),
+            _ => (place.to_owned(), date),
+        };
+        let until = from.months_later(2 + self.below(18) as u16);
+        let host = if self.one_in(2) {
+            "; called: Bà Sen"
+        } else {
+            ""
+        };
+        Some(format!(
+            "place: {place}; from: {from}; until: {until}{host}"
+        ))
+    }
+
+    /// Ends one of a person's terms, also for some who share it, today or on an earlier day.
+    fn end_of_stay(&mut self, person: &PersonVersion, town: &Town) -> Option<String> {
+        let term = self.pick(person.data.stay_terms())?;
+        let home = |of: &PersonVersion| of.residence.and_then(|it| it.household());
+        let shares = |other: &&PersonVersion| {
+            other.person != person.person
+                && other.pin.is_some()
+                && home(other).is_some()
+                && home(other) == home(person)
+                && other.data.stay_terms().any(|it| it.place() == term.place())
+        };
+        let others = town.open().filter(shares);
+        let others = Vec::from_iter(others.map(|it| format!("{} HEAD", pin(it))));
+        let mut words = format!("from: {}", term.from()?);
+        if !others.is_empty() && !self.one_in(4) {
+            words += &format!("; members: {}", others.join(", "));
+        }
+        if self.one_in(2) {
+            words += &format!("; until: {}", self.date().previous());
+        }
+        Some(words)
     }
 
     /// A card application, carried to its delivery or to an earlier end.

@@ -2,12 +2,19 @@
 
 use banyan_domain::residence::moves::{AnswerMove, Destination, MoveAnswer, RequestMove};
 use banyan_domain::{
-    AbsenceCase, AmendStay, Command, CommandName, EndResidence, EndStay, JoinHousehold, NewMember,
-    NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding, StayId,
+    AbsenceCase, AmendStay, Command, CommandName, EndResidence, EndStay, Host, JoinHousehold,
+    NewMember, NotifyStay, RegisterHousehold, RegisterStay, RelationToHead, ResidenceEnding,
+    StayId, Text,
 };
 
 use super::Registry;
 use crate::words::{Given, date, day, labelled, moment, place, reason, to_head};
+
+/// The host of a stay is `called`.
+fn stay_host(given: &Given<'_>) -> Option<Host> {
+    let name = Text::new(given.get("called")?).unwrap();
+    Some(Host { name, pin: None })
+}
 
 impl Registry {
     fn members(&self, given: &Given<'_>) -> Vec<NewMember> {
@@ -35,6 +42,7 @@ impl Registry {
                 (_, Some(_)) => Destination::Temporary(to, date(given, "until")),
                 _ => Destination::NewHousehold(to),
             },
+            host: stay_host(given),
             date: day(given),
             consented: given.get("consent") != Some("no"),
         }))
@@ -66,11 +74,15 @@ impl Registry {
                     place: given.get("place").map(place).unwrap_or_default(),
                     from: date(given, "from"),
                     until: date(given, "until"),
+                    host: stay_host(given),
                 }))
             }
             CommandName::EndStay | CommandName::EndAbsence => Command::EndStay(Box::new(EndStay {
                 pin,
                 absence: name == CommandName::EndAbsence,
+                others: self.members(given).iter().map(|it| it.pin).collect(),
+                from: given.get("from").map(|_| date(given, "from")),
+                last_day: given.get("until").map(|_| date(given, "until")),
             })),
             CommandName::NotifyStay => Command::NotifyStay(Box::new(NotifyStay {
                 pin,

@@ -78,7 +78,7 @@ pub(crate) fn subjects(
         }
         Command::Duplicate(it) => whose.push(it.other),
         Command::AllotPin(it) => whose.extend(it.pin.map(PersonRef::Pin)),
-        Command::RegisterHousehold(_) | Command::RequestMove(_) => {
+        Command::RegisterHousehold(_) | Command::RequestMove(_) | Command::EndStay(_) => {
             whose.extend(command.others().copied().map(PersonRef::Pin));
         }
         _ => {}

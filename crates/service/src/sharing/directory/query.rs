@@ -197,9 +197,13 @@ pub(crate) fn relatives(facts: &Reading, fields: &BTreeSet<SharedField>) -> Vec<
 pub(crate) fn release(facts: &Reading, fields: &BTreeSet<SharedField>) -> QueryPersonResponse {
     let person = &facts.record;
     let is_released = |code| fields.contains(&code);
-    let data = select(person_data_to_wire(&person.data), |info| {
+    let mut data = select(person_data_to_wire(&person.data), |info| {
         info.shared.is_some_and(is_released)
     });
+    // The host is another person, whom no purpose covers.
+    if let Some(stay) = &mut data.temporary_residence {
+        stay.host = None;
+    }
     let life_status = is_released(SharedField::LifeStatus).then(|| person.life_status().code());
     let death_date = person
         .death_date()

@@ -64,16 +64,16 @@ impl Workload {
                 how: ResidenceEnding::DwellingGone,
                 date,
             })),
-            _ if self.rng.random_bool(0.3) => Command::EndStay(Box::new(EndStay {
-                pin,
-                absence: self.rng.random_bool(0.5),
-            })),
+            _ if self.rng.random_bool(0.3) => {
+                Command::EndStay(Box::new(EndStay::new(pin, self.rng.random_bool(0.5))))
+            }
             _ => Command::RegisterStay(Box::new(RegisterStay {
                 pin,
                 absence: self.rng.random_bool(0.5).then_some(AbsenceCase::Other),
                 place: self.place(),
                 from: date,
                 until: date.months_later(self.rng.random_range(12..24)),
+                host: None,
             })),
         };
         let paper = DocumentKind::ResidenceForm;

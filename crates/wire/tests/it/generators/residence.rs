@@ -88,8 +88,9 @@ fn move_step() -> BoxedStrategy<Command> {
         pin(),
         date(),
         0..6_usize,
+        of(super::host()),
     );
-    let step = parts.prop_map(|(named, place, pin, date, kind)| {
+    let step = parts.prop_map(|(named, place, pin, date, kind, host)| {
         let destination = match kind {
             0 => Destination::NewHousehold(place),
             1 => Destination::Temporary(place, date),
@@ -122,6 +123,7 @@ fn move_step() -> BoxedStrategy<Command> {
         Command::RequestMove(Box::new(RequestMove {
             members: members.collect(),
             destination,
+            host: host.filter(|_| kind == 1),
             date,
             consented: kind == 2,
         }))
@@ -159,21 +161,42 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
         (pin(), select(ResidenceEnding::ALL), date()).prop_map(|(pin, how, date)| {
             Command::EndResidence(Box::new(EndResidence { pin, how, date }))
         }),
-        (pin(), stay).prop_filter_map("a stay somewhere, in order", |(pin, stay)| {
-            let (absence, place, from, until) = stay;
-            let told = from <= until && (absence.is_some() || !place.is_empty());
-            told.then(|| {
-                Command::RegisterStay(Box::new(RegisterStay {
-                    pin,
-                    absence,
-                    place,
-                    from,
-                    until,
+        (pin(), stay, of(super::host())).prop_filter_map(
+            "a stay somewhere, in order",
+            |(pin, stay, host)| {
+                let (absence, place, from, until) = stay;
+                let told = from <= until && (absence.is_some() || !place.is_empty());
+                told.then(|| {
+                    Command::RegisterStay(Box::new(RegisterStay {
+                        pin,
+                        absence,
+                        place,
+                        from,
+                        until,
+                        host: host.filter(|_| absence.is_none()),
+                    }))
+                })
+            }
+        ),
+        (
+            pin(),
+            any::<bool>(),
+            vec(pin(), 0..3),
+            of(date()),
+            of(date())
+        )
+            .prop_map(|(pin, absence, others, from, last_day)| {
+                Command::EndStay(Box::new(match absence {
+                    true => EndStay::new(pin, absence),
+                    false => EndStay {
+                        pin,
+                        absence,
+                        others,
+                        from,
+                        last_day,
+                    },
                 }))
-            })
-        }),
-        (pin(), any::<bool>())
-            .prop_map(|(pin, absence)| Command::EndStay(Box::new(EndStay { pin, absence }))),
+            }),
         (pin(), place(), 1_i64.., date(), of(1_i64..), text()).prop_map(
             |(pin, place, arrived, until, told, reason)| {
                 Command::NotifyStay(Box::new(NotifyStay {

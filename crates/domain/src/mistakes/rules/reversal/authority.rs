@@ -1,12 +1,13 @@
 //! Who may amend an event: an office that could annul it, with a document that could.
 
-use super::Stop;
 use super::event::Event;
+use super::{Stop, stays};
 use crate::engine::rules::work::Work;
 use crate::law::policy::{self, Action, Denial, Resource};
 use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::annulment;
 use crate::registers::rules::officer;
+use crate::residence::rules::stay_end::with_only;
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonVersion,
@@ -96,6 +97,18 @@ pub(super) fn of_office(
         Err(Denial::HomeElsewhere)
     } else {
         may(record(&current.data))
+    };
+    // Of several terms, an office answers only for those in its area.
+    let has_terms = [before, made, current]
+        .iter()
+        .any(|version| version.data.stay_terms().count() > 1);
+    let allowed = match stays::term(before, made) {
+        Some(term) if has_terms && name == CommandName::EndStay => {
+            let data = &with_only(&current.data, term);
+            let (action, resource) = (Action::Submit(name), Resource::Record { data, day });
+            policy::decide_with(work.features, work.units, actor, action, &resource)
+        }
+        _ => allowed,
     };
     if let Err(denial) = allowed {
         reads?;

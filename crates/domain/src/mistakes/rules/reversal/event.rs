@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::{Amends, Stop, naming};
+use super::{Amends, Stop, naming, stays};
 use crate::civil::rules::families::opened;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::History;
@@ -296,7 +296,7 @@ impl Party {
         let has_several = matches!(
             effect,
             EventEffect::Link | EventEffect::LinkEnd | EventEffect::Residence
-        );
+        ) || stays::is_joint(work, event);
         let is_own = person == event.person
             || has_several && EventEffect::of(stored.get(at + 1), &stored[at]) == Some(effect);
         Self::of(work, stored, at, is_own).map(Some)

@@ -1,11 +1,12 @@
-//! Amends an event that entered values into one record: a correction, a dated change, a stay, or a
-//! relative who has no record.
+//! Amends an event that entered values into a record: a correction, a dated change, a stay, or a
+//! relative who has no record. A family's stay is one event in several records.
 
 use std::sync::Arc;
 
 use super::event::{Event, HouseholdPast, Party};
-use super::{Stop, blocked_by};
+use super::{Stop, blocked_by, stays};
 use crate::civil::rules::link_eligibility;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
 use crate::law::Rule;
@@ -33,28 +34,33 @@ pub(super) fn items(party: &Party) -> Vec<Item> {
 /// Returns the command that would register the event's stay or absence, if it entered one.
 pub(super) fn stay_begun(party: &Party) -> Option<RegisterStay> {
     let (old, new) = (&party.before.data, &party.made.data);
-    let stays = [
-        (&old.temporary_residence, &new.temporary_residence),
-        (&old.temporary_absence, &new.temporary_absence),
-    ];
-    let stay = stays.into_iter().find(|it| it.0 != it.1)?.1.as_ref()?;
+    let stay = if old.temporary_residence != new.temporary_residence {
+        let is_end = party.made.provenance.command == CommandName::EndStay;
+        stays::term(&party.before, &party.made).filter(|_| !is_end)?
+    } else if old.temporary_absence != new.temporary_absence {
+        new.temporary_absence.as_ref()?
+    } else {
+        return None;
+    };
     Some(RegisterStay {
         pin: super::parting::pin_of(party)?,
         absence: stay.absence(),
         place: stay.place().clone(),
         from: party.date()?,
         until: stay.until()?,
+        host: stay.host().cloned(),
     })
 }
 
 pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> {
-    let party = &mut event.parties[0];
-    for item in items(party) {
-        check_later(party, item)?;
-        check_users(work, party, item)?;
-        party.restore(item);
-        if matches!(item, Item::Field(Field::PermanentResidence)) {
-            forget_later_lists(party);
+    for party in event.own_mut() {
+        for item in items(party) {
+            check_later(party, item)?;
+            check_users(work, party, item)?;
+            party.restore(item);
+            if matches!(item, Item::Field(Field::PermanentResidence)) {
+                forget_later_lists(party);
+            }
         }
     }
     finish(work, event, None)
@@ -70,7 +76,13 @@ fn forget_later_lists(party: &mut Party) {
 }
 
 pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Result<Change, Stop> {
-    let party = &mut event.parties[0];
+    for party in event.own_mut() {
+        redate_one(work, party, day)?;
+    }
+    finish(work, event, Some(day.into()))
+}
+
+fn redate_one(work: &Work<'_>, party: &mut Party, day: CalendarDate) -> Result<(), Stop> {
     let earlier =
         Vec::from_iter(party.stored.iter().rev().filter(|it| {
             it.revision.amends.map_or(it.version, |it| it.event) < party.made.version
@@ -82,7 +94,12 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
             item,
             Item::Field(Field::Spouse | Field::TemporaryResidence | Field::TemporaryAbsence)
         );
-        if has_order && item.timeline(&earlier).since(day).len() > 1 {
+        // A stay may precede one that was registered ahead.
+        let has_terms =
+            matches!(item, Item::Field(Field::TemporaryResidence)) && work.has(Feature::StayTerms);
+        let (timeline, entered) = (item.timeline(&earlier), party.made.day_entered());
+        let mut later = timeline.since(day).iter().skip(1);
+        if has_order && later.any(|span| !has_terms || span.from <= Some(entered)) {
             let rules = vec![Rule::EndsAfterBeginning];
             return Err(match command.is_of_links() {
                 true => Rejection::LinkRefused { rules },
@@ -109,7 +126,7 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
         let right = right.map_err(|rules| Rejection::ResidenceRefused { rules })?;
         Arc::make_mut(&mut party.next.data).copy_field(field, &right.data);
     }
-    finish(work, event, Some(day.into()))
+    Ok(())
 }
 
 /// Refuses if a later event has replaced the value. Dated changes do not depend on each other.
@@ -158,7 +175,7 @@ fn check_users(work: &Work<'_>, party: &Party, item: Item) -> Result<(), Stop> {
             (Field::PermanentResidence | Field::Household, _) => has_moved,
             // The move would have ended the stay that returns.
             (Field::TemporaryResidence, _) => {
-                let mut stay = party.before.data.temporary_residence.iter();
+                let mut stay = party.before.data.stay_terms();
                 has_moved && stay.any(|it| is_new_home(it.place()))
             }
             (Field::TemporaryAbsence, _) => {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::event::{Event, HouseholdPast, Party, standing};
 use super::links::Pair;
-use super::{Stop, amend, fields, separate};
+use super::{Stop, amend, fields, separate, stays};
 use crate::civil::rules::{death, families, link};
 use crate::engine::rules::change::Change;
 use crate::engine::rules::reads::Reads;
@@ -19,11 +19,11 @@ use crate::mistakes::rules::duplicate;
 use crate::mistakes::rules::merged_links::moved_by_closing;
 use crate::person::rules::correction;
 use crate::person::timeline::Item;
-use crate::residence::rules::{permanent, stay};
+use crate::residence::rules::{permanent, stay, stay_end};
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    EndStay, EntryRef, Envelope, Finding, FindingCode, HouseholdId, JoinHousehold, Mutation,
-    NewMember, OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
+    EntryRef, Envelope, Finding, FindingCode, HouseholdId, JoinHousehold, Mutation, NewMember,
+    OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin, RecordDeath,
     RegisterHousehold, Rejection, RelationshipRole, RevertEvent, RevertRule, RevertStep,
     VersionNumber, ViewFault,
 };
@@ -230,6 +230,8 @@ impl Steps<'_> {
                         correction_of(work, party, pin.ok_or(Rejection::PersonNotFound)?, items)
                     })
                     .collect::<Result<_, _>>()?
+            } else if event.effect == EventEffect::Fields && event.own().count() > 1 {
+                Vec::from_iter(event.own().map(|party| stays::command_of(work, party)))
             } else {
                 vec![command_of(work, event, &homes)?]
             };
@@ -241,7 +243,7 @@ impl Steps<'_> {
                         Command::EndLink(it) => link::end(work, it),
                         Command::CorrectPerson(it) => correction::decide(work, it),
                         Command::RegisterStay(it) => stay::register(work, it),
-                        Command::EndStay(it) => stay::end(work, it),
+                        Command::EndStay(it) => stay_end::decide(work, it),
                         Command::RegisterHousehold(it) => permanent::register(work, it),
                         Command::JoinHousehold(it) => permanent::join(work, it),
                         Command::EndResidence(it) => permanent::end(work, it),
@@ -369,16 +371,7 @@ fn command_of(
                 }
             })
         }
-        EventEffect::Fields if let Some(stay) = fields::stay_begun(party) => {
-            Some(Command::RegisterStay(Box::new(stay)))
-        }
-        EventEffect::Fields
-            if let name @ (CommandName::EndStay | CommandName::EndAbsence) =
-                party.made.provenance.command =>
-        {
-            let absence = name == CommandName::EndAbsence;
-            Some(Command::EndStay(Box::new(EndStay { pin, absence })))
-        }
+        EventEffect::Fields if let Some(stay) = stays::command_of(work, party) => Some(stay),
         EventEffect::Fields
             if matches!(
                 party.made.provenance.command,

@@ -41,12 +41,9 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event, is_strict: bool) -> Resu
     for party in event.own().filter(|_| is_strict) {
         blocked_by(later_move(party))?;
         blocked_by(party.later(|old, new| {
-            let stay = new
-                .data
-                .temporary_residence
-                .as_ref()
-                .filter(|_| old.data.temporary_residence != new.data.temporary_residence);
-            stay.is_some_and(|it| {
+            let is_changed = old.data.temporary_residence != new.data.temporary_residence;
+            let mut terms = new.data.stay_terms().filter(|_| is_changed);
+            terms.any(|it| {
                 party.next.data.temporary_residence.is_some()
                     && work
                         .units

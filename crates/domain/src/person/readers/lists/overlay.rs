@@ -103,7 +103,8 @@ impl<'a> Overlay<'a> {
     }
 
     fn is_same_stay(&self, [stored, row]: [&Option<TemporaryStay>; 2]) -> bool {
-        stored.iter().zip(row).any(|(old, new)| {
+        let Some(new) = row else { return false };
+        stored.iter().flat_map(TemporaryStay::terms).any(|old| {
             let mut place = old.place().clone();
             self.place(&mut place, new.place());
             place == *old.place()

@@ -109,6 +109,7 @@ impl<'a> Precision<'a> {
         let is_there = place == *old.place() || self.units.is_same_commune(&place, old.place());
         let (from, until) = (row.from().or(old.from()), row.until().or(old.until()));
         if is_there && let Ok(stay) = TemporaryStay::new(place, from, until) {
+            let stay = stay.completed_from(old);
             *new = Some(match old.absence() {
                 Some(case) => stay.declared_as(case),
                 None => stay,

@@ -148,12 +148,14 @@ fn visit(
             place: request.place.clone(),
             from: request.request.date,
             until,
+            host: request.request.host.clone(),
         };
         match stay::registered(work, &command, person) {
             Ok(version) => change.also(person, version, EventKind::StayChanged),
             Err(mut rules) => {
                 let waits = mover.state == MoverState::Waiting;
-                rules.retain(|rule| !waits || *rule != Rule::EndsAfterBeginning);
+                let of_record = [Rule::EndsAfterBeginning, Rule::StayCount];
+                rules.retain(|rule| !waits || !of_record.contains(rule));
                 if !rules.is_empty() {
                     return Err(rules);
                 }

@@ -151,16 +151,12 @@ fn overtaken(
         return Some(MoverState::Gone);
     }
     let units = work.units;
-    let (old, new) = (home(units, before), home(units, after));
+    let (old, new) = (home(work, before), home(work, after));
     let has_left = old != new && !units.is_same_commune(&old.place(), &new.place());
     let is_homeless = |it: &PersonVersion| it.data.permanent_residence.is_empty();
     // A declared absence or a temporary residence stands in for a confirmation until it is removed.
     let [had, has] = [before, after].map(|it| {
-        let stays = it
-            .data
-            .temporary_absence
-            .iter()
-            .chain(&it.data.temporary_residence);
+        let stays = it.data.temporary_absence.iter().chain(it.data.stay_terms());
         let is_near = |it: &&Place| units.province_of(it) == units.province_of(&request.place);
         Vec::from_iter(stays.map(|it| it.place()).filter(is_near))
     });
