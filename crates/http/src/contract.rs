@@ -62,6 +62,7 @@ pub(crate) fn required(message: &str) -> &'static str {
         "NamedMember" => "pin relation",
         "EndResidence" => "pin date how",
         "RegisterStay" => "pin from",
+        "StayHost" => "name",
         "NotifyStay" => "place arrived_ms until reason",
         "Passport" => "number country name",
         "CardCommand" => "pin step",

@@ -89,6 +89,9 @@ crate::reason_table! {
     DATE_ORDER = "seems to have the month first: write dd/mm/yyyy";
     YEAR_DIGITS = "the year must have four digits";
     PERIOD = "must not be before `from`";
+    TERMS_OVERLAP = "must be in order, and each must end before the next begins";
+    STAY_ONLY = "is only for a temporary residence";
+    CLAIMED_TERM = "must claim one term, without a host";
     STAY_END = "must be given unless the stay is withdrawn";
     PIN_OR_PASSPORT = "needs either a PIN or a passport";
     PIN_AND_GUESTS = "must not be set with `guests`";

@@ -276,10 +276,7 @@ impl Plan {
                 how: ResidenceEnding::DwellingGone,
                 date,
             })),
-            14 => Command::EndStay(Box::new(EndStay {
-                pin,
-                absence: self.stale,
-            })),
+            14 => Command::EndStay(Box::new(EndStay::new(pin, self.stale))),
             _ if self.death == 4 => Command::NotifyStay(Box::new(NotifyStay {
                 guests: vec![banyan_domain::StayGuest::Pin(pin)],
                 host: None,
@@ -301,6 +298,7 @@ impl Plan {
                 place,
                 from: date,
                 until: date.months_later(6 * u16::from(self.death)),
+                host: None,
             })),
         }
     }

@@ -6,3 +6,4 @@ pub(crate) mod notice;
 pub(crate) mod numbers;
 pub(crate) mod permanent;
 pub(crate) mod stay;
+pub(crate) mod stay_end;
