@@ -404,7 +404,7 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         page.stays.retain(|_| persons.next().is_some_and(is_shown));
         page.persons.retain(is_shown);
         count += page.persons.len();
-        as_of = page.as_of;
+        as_of = page.as_of.clone();
         if output.json {
             output.json_line(&Page {
                 persons: page.persons.iter().map(Person::of).collect(),

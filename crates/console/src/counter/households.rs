@@ -71,7 +71,6 @@ fn number(page: &Page) -> Option<Field> {
 fn named_household(input: &mut Input) -> v1::RegisterHousehold {
     v1::RegisterHousehold {
         pin: input.digits("pin"),
-        number: String::new(),
         place: None,
         members: take_members(input),
         date: input.date("date"),

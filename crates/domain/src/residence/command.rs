@@ -120,7 +120,7 @@ pub struct NotifyStay {
     /// Who stays there: at least one guest, and none twice.
     pub guests: Vec<StayGuest>,
     /// Who lodges them, if stated.
-    pub host: Option<crate::person::record::Host>,
+    pub host: Option<Host>,
     /// Where.
     pub place: Place,
     /// When the person came; its day in Viet Nam is the first one.

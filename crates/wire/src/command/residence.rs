@@ -211,7 +211,7 @@ pub(super) fn read_amend(amend: &v1::AmendStay) -> Result<Command, Faults> {
 
 pub(super) fn notify_to_wire(notify: &NotifyStay) -> Kind {
     let notice = v1::NotifyStay {
-        host: notify.host.as_ref().map(crate::person::host_to_wire),
+        host: notify.host.as_ref().map(host_to_wire),
         // An empty place is not the same as none.
         place: Some(place_to_wire(&notify.place).unwrap_or_default()),
         arrived_ms: notify.arrived.get(),

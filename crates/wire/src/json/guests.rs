@@ -25,14 +25,6 @@ pub(super) struct GuestPassport {
     birth_date: Option<String>,
 }
 
-/// Who lodges a guest.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(super) struct GuestHost {
-    name: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pin: String,
-}
-
 impl NotifiedGuest {
     pub(super) fn of(guest: &v1::StayGuest) -> Self {
         Self {
@@ -49,15 +41,6 @@ impl GuestPassport {
             country: passport.country.clone(),
             name: passport.name.clone(),
             birth_date: passport.birth_date.as_ref().map(date),
-        }
-    }
-}
-
-impl GuestHost {
-    pub(super) fn of(host: &v1::StayHost) -> Self {
-        Self {
-            name: host.name.clone(),
-            pin: host.pin.clone(),
         }
     }
 }

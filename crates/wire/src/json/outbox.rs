@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::guests::{GuestHost, NotifiedGuest};
+use super::data::Host;
+use super::guests::NotifiedGuest;
 use super::{Data, Death, Document, Finding, Person, Place, date, findings, timestamp, word};
 use crate::cards::given;
 use crate::errors::Code;
@@ -76,7 +77,7 @@ struct OutboxEntry {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     guests: Vec<NotifiedGuest>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    host: Option<GuestHost>,
+    host: Option<Host>,
     until: Option<String>,
 }
 
@@ -198,7 +199,7 @@ impl OutboxEntry {
                 entry.arrived = timestamp(it.arrived_ms);
                 entry.until = it.until.as_ref().map(date);
                 entry.guests = it.guests.iter().map(NotifiedGuest::of).collect();
-                entry.host = it.host.as_ref().map(GuestHost::of);
+                entry.host = it.host.as_ref().map(Host::of);
                 entry.pin = given(it.pin);
             }
             _ => {}

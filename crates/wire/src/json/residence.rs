@@ -84,7 +84,7 @@ pub struct ShortStay {
     #[serde(skip_serializing_if = "Option::is_none")]
     passport: Option<GuestPassport>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    host: Option<GuestHost>,
+    host: Option<Host>,
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -201,7 +201,7 @@ impl ShortStay {
         Self {
             stay: stay.stay,
             passport: stay.passport.as_ref().map(GuestPassport::of),
-            host: stay.host.as_ref().map(GuestHost::of),
+            host: stay.host.as_ref().map(Host::of),
             place: stay.place.as_ref().map(Place::of),
             from: stay.from.as_ref().map(date),
             until: stay.until.as_ref().map(date),

@@ -40,7 +40,7 @@ pub(crate) fn card(residence: &v1::PersonResidence, units: &Named) -> String {
         stay_rows(&mut rows, "temporary residence", Some(stay));
         let is_shared = residence.temporary.as_ref() == Some(stay);
         for lodger in residence.lodged_with.iter().filter(|_| is_shared) {
-            let name = lodger.name.as_ref().map(banyan_wire::json::full_name);
+            let name = lodger.name.as_ref().map(full_name);
             rows.row(
                 "  with",
                 &format!("{} {}", lodger.pin, name.unwrap_or_default()),

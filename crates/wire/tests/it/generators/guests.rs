@@ -1,17 +1,11 @@
 //! The guests and the host of a short stay.
 
-use banyan_domain::{Host, Passport, StayGuest};
+use banyan_domain::{Passport, StayGuest};
 use proptest::collection::vec;
 use proptest::option::of;
 use proptest::prelude::*;
 
 use super::{country, date, pin, text};
-
-pub(super) fn host() -> BoxedStrategy<Host> {
-    (text(), of(pin()))
-        .prop_map(|(name, pin)| Host { name, pin })
-        .boxed()
-}
 
 pub(super) fn passport() -> BoxedStrategy<Passport> {
     ("[A-Z0-9]{1,20}", country(), text(), of(date()))

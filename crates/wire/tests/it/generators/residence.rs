@@ -38,13 +38,7 @@ pub(crate) fn residence() -> BoxedStrategy<Residence> {
 
 pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
     let days = (date(), date(), any::<bool>(), any::<bool>());
-    (
-        place(),
-        days,
-        version(),
-        of(guests::passport()),
-        of(guests::host()),
-    )
+    (place(), days, version(), of(guests::passport()), of(super::host()))
         .prop_map(
             |(place, (from, until, late, withdrawn), version, passport, host)| ShortStay {
                 passport,
@@ -215,7 +209,7 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
             }),
         (
             guests::list(),
-            of(guests::host()),
+            of(super::host()),
             place(),
             1_i64..,
             date(),

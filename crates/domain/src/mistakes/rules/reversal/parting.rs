@@ -24,10 +24,10 @@ use crate::residence::number::HouseholdNumber;
 use crate::residence::rules::{permanent, stay, stay_end};
 use crate::{
     Accepted, Command, CommandHead, CommandName, CorrectPerson, Duplicate, EndLink, EndResidence,
-    EntryRef, Envelope, Finding, FindingCode, HouseholdId, HouseholdVersion,
-    JoinHousehold, Mutation, NewMember, OverlayView, PersonField, PersonId, PersonRef,
-    PersonVersion, Pin, RecordDeath, RegisterHousehold, Rejection, RelationshipRole, RevertEvent,
-    RevertRule, RevertStep, VersionNumber, ViewFault,
+    EntryRef, Envelope, Finding, FindingCode, HouseholdId, HouseholdVersion, JoinHousehold,
+    Mutation, NewMember, OverlayView, PersonField, PersonId, PersonRef, PersonVersion, Pin,
+    RecordDeath, RegisterHousehold, Rejection, RelationshipRole, RevertEvent, RevertRule,
+    RevertStep, VersionNumber, ViewFault,
 };
 
 /// Returns the PIN by which the command names a person, unless it is the record's own.
