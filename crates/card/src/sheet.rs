@@ -1,4 +1,6 @@
-//! The printed form of an issued document: labelled values and a QR code on A4 pages.
+//! The printed form of an issued document: labelled values, a table and a QR code on A4 pages.
+
+mod table;
 
 use qrcodegen::{Mask, QrCode, QrCodeEcc, QrSegment, Version};
 
@@ -6,6 +8,7 @@ use crate::ProduceError;
 use crate::layout::{INK, PAPER, TEAL};
 use crate::pdf::Typeface::{Bold, Regular};
 use crate::pdf::{Area, CODE_KEY, Canvas, Colour, Style};
+pub use table::Table;
 
 const GREY: Colour = [0.3, 0.35, 0.37];
 const RULE: Colour = [0.8, 0.84, 0.84];
@@ -48,9 +51,13 @@ pub struct Sheet {
     pub number: String,
     /// The first is the holder's name, which every page repeats.
     pub cells: Vec<Cell>,
+    /// It follows the cells.
+    pub table: Option<Table>,
     pub note: [String; 2],
     /// Up to three cells beside the code.
     pub issue: Vec<Cell>,
+    /// The caption of the space in which the officer signs, if anybody does.
+    pub signature: Option<[String; 2]>,
     /// How to verify the document, and at which web address, if any.
     pub instructions: [String; 2],
     pub address: String,
@@ -63,6 +70,11 @@ pub struct Sheet {
 struct Row<'a> {
     cells: &'a [Cell],
     height: f32,
+}
+
+struct Page<'a> {
+    rows: Vec<Row<'a>>,
+    part: Option<table::Part<'a>>,
 }
 
 impl Cell {
@@ -112,12 +124,12 @@ impl Sheet {
         canvas.keeps_names = true;
         canvas.describe(&self.title.join(" / "), &self.code, CODE);
         let pages = self.paginate(&canvas)?;
-        for (rows, number) in pages.iter().zip(1..) {
+        for (page, number) in pages.iter().zip(1..) {
             if is_specimen {
                 mark_as_specimen(&mut canvas)?;
             }
             self.heading(&mut canvas)?;
-            draw_rows(&mut canvas, rows)?;
+            page.draw(&mut canvas)?;
             canvas.qr(CODE, &code);
             self.footer(&mut canvas)?;
             let number = format!("Trang / Page {number}/{}", pages.len());
@@ -127,7 +139,7 @@ impl Sheet {
         canvas.finish(None)
     }
 
-    fn paginate(&self, canvas: &Canvas) -> Result<Vec<Vec<Row<'_>>>, ProduceError> {
+    fn paginate(&self, canvas: &Canvas) -> Result<Vec<Page<'_>>, ProduceError> {
         let row = |cells, text: &str, style| {
             let height = ROW + canvas.height(text, WIDTH - 4.0, style)?;
             Ok::<_, ProduceError>(Row { cells, height })
@@ -153,7 +165,19 @@ impl Sheet {
             }
             page.push(next);
         }
+        let (first, later) = (room(&page), room(&[name]));
         pages.push(page);
+        let mut pages = Vec::from_iter(pages.into_iter().map(|rows| Page { rows, part: None }));
+        if let Some(table) = &self.table {
+            let mut parts = table.split(canvas, first, later)?.into_iter();
+            if let Some(last) = pages.last_mut() {
+                last.part = parts.next().flatten();
+            }
+            pages.extend(parts.map(|part| Page {
+                rows: vec![name],
+                part,
+            }));
+        }
         Ok(pages)
     }
 
@@ -177,9 +201,13 @@ impl Sheet {
         canvas.text("note", &self.note[0], [LEFT, 205.5, WIDTH, 3.6], NOTE)?;
         canvas.text("note", &self.note[1], [LEFT, 209.2, WIDTH, 3.6], LABEL)?;
         canvas.fill([LEFT, 214.0, WIDTH, 0.4], TEAL);
-        let areas = [[88.0, 216.0, 32.0, 10.0], [122.0, 216.0, 70.0, 10.0], [88.0, 227.0, 104.0, 14.5]];
+        let areas = [[88.0, 215.5, 54.0, 10.0], [88.0, 225.0, 54.0, 10.0], [88.0, 234.5, 54.0, 14.5]];
         for (cell, area) in self.issue.iter().zip(areas) {
             cell.draw(canvas, area, VALUE)?;
+        }
+        if let Some([vietnamese, english]) = &self.signature {
+            canvas.centred(vietnamese, [144.0, 216.5, 48.0, 4.5], HEADING)?;
+            canvas.centred(english, [144.0, 221.0, 48.0, 3.6], LABEL)?;
         }
         canvas.fill([88.0, 249.0, 104.0, 31.7], PAPER);
         canvas.text("note", &self.instructions[0], [91.0, 251.0, 98.0, 11.0], NOTE)?;
@@ -205,26 +233,30 @@ fn room(rows: &[Row<'_>]) -> f32 {
     BOTTOM - TOP - rows.iter().map(|row| row.height).sum::<f32>()
 }
 
-fn draw_rows(canvas: &mut Canvas, rows: &[Row<'_>]) -> Result<(), ProduceError> {
-    let (mut top, padding) = (TOP, (room(rows) / rows.len() as f32 / 2.2).min(1.8));
-    for (at, row) in rows.iter().enumerate() {
-        let height = row.height + 2.0 * padding;
-        match at {
-            0 => canvas.fill([LEFT, top, WIDTH, height], PAPER),
-            _ => canvas.fill([LEFT, top + height, WIDTH, 0.15], RULE),
+impl Page<'_> {
+    fn draw(&self, canvas: &mut Canvas) -> Result<(), ProduceError> {
+        let rows = &self.rows;
+        let spare = room(rows) - self.part.as_ref().map_or(0.0, table::Part::height);
+        let (mut top, padding) = (TOP, (spare / rows.len() as f32 / 2.2).min(1.8));
+        for (at, row) in rows.iter().enumerate() {
+            let height = row.height + 2.0 * padding;
+            match at {
+                0 => canvas.fill([LEFT, top, WIDTH, height], PAPER),
+                _ => canvas.fill([LEFT, top + height, WIDTH, 0.15], RULE),
+            }
+            let width = if row.cells.len() == 2 {
+                HALF
+            } else {
+                WIDTH - 4.0
+            };
+            for (cell, x) in row.cells.iter().zip([LEFT + 2.0, LEFT + WIDTH - HALF]) {
+                let style = if at == 0 { NAME } else { cell.style() };
+                cell.draw(canvas, [x, top + padding, width, row.height], style)?;
+            }
+            top += height;
         }
-        let width = if row.cells.len() == 2 {
-            HALF
-        } else {
-            WIDTH - 4.0
-        };
-        for (cell, x) in row.cells.iter().zip([LEFT + 2.0, LEFT + WIDTH - HALF]) {
-            let style = if at == 0 { NAME } else { cell.style() };
-            cell.draw(canvas, [x, top + padding, width, row.height], style)?;
-        }
-        top += height;
+        self.part.iter().try_for_each(|it| it.draw(canvas, top))
     }
-    Ok(())
 }
 
 /// The code in the properties of an issued PDF. It says nothing about what the pages show.

@@ -127,7 +127,7 @@ impl Client {
         mut request: v1::GetHistoryRequest,
     ) -> Result<Read<v1::GetHistoryResponse>, CallError> {
         let mut journey = self.read_journey(endpoint)?;
-        let (mut versions, mut reversible) = (Vec::new(), Vec::new());
+        let (mut versions, mut reversible, mut relations) = (Vec::new(), Vec::new(), Vec::new());
         loop {
             let mut page = step(&mut journey, |link, time| {
                 let request = request.clone();
@@ -136,6 +136,7 @@ impl Client {
             .await?;
             versions.append(&mut page.versions);
             reversible.append(&mut page.reversible);
+            relations.append(&mut page.relations);
             let newest = versions.last().map(|version| version.version);
             match newest.filter(|newest| page.more && *newest > request.after_version) {
                 Some(newest) => {
@@ -144,6 +145,7 @@ impl Client {
                 }
                 None => {
                     (page.versions, page.reversible) = (versions, reversible);
+                    page.relations = relations;
                     return Ok(Read {
                         answer: page,
                         stats: journey.stats(),

@@ -96,7 +96,7 @@ pub const KINDS: &[Kind] = &[
         facts: "*name *pin *birth_date sex ethnicity religion native_place \
                 birth_registration_place *permanent_residence *?temporary_residence \
                 *?temporary_from_date *?temporary_until_date ?current_residence *?under_review \
-                *?unconfirmed ?head_pin ?member",
+                *?unconfirmed ?household_number ?head_pin ?member",
     },
     Kind {
         subject: Subject::CardApplication,

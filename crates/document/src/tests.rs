@@ -178,18 +178,35 @@ fn everything_has_words_in_both_languages() {
 }
 
 #[test]
-fn a_household_without_a_head_says_so() {
-    let mut document = banyan_wire::v1::IssuedDocument::default();
-    for (name, label) in [
-        ("member.spouse", "Former head's spouse"),
-        ("member.head", "Head's spouse"),
-    ] {
-        document.facts.push(DocumentFact {
-            name: name.into(),
-            value: "Lô An".into(),
-        });
-        assert_eq!(English.rows(&document)[0].0, label);
-    }
+fn members_form_a_table_that_has_the_only_copy_of_the_heads_pin() {
+    let facts = [
+        ("head_pin", "040070100002"),
+        ("member.head", "Cao Bình"),
+        ("member_pin", "040070100002"),
+        ("member.spouse", "Mai Cúc"),
+        ("member_mark", "under_review"),
+        ("member_sex", "female"),
+        ("member.other", "Lê Gấm"),
+        ("member_relation", "Con dâu"),
+        ("member_birth_date", "2000-05-16"),
+    ];
+    let facts = facts.map(|(name, value)| DocumentFact {
+        name: name.into(),
+        value: value.into(),
+    });
+    assert_eq!(
+        Vietnamese.members(&facts).unwrap().rows,
+        [
+            ["1", "Cao Bình", "", "040070100002", "Chủ hộ"],
+            ["2", "Mai Cúc", "", "", "Vợ (đang kiểm tra lại)"],
+            ["3", "Lê Gấm", "16/05/2000", "", "Con dâu"],
+        ]
+    );
+    assert!(crate::words::lines(&facts).is_empty());
+    // A document of an earlier release has no members' PINs.
+    assert_eq!(crate::words::lines(&facts[..2]).len(), 1);
+    let headless = English.members(&facts[3..]).unwrap();
+    assert_eq!(headless.heads[4], "Relation to the former head");
 }
 
 #[test]

@@ -116,35 +116,69 @@ impl Language {
         let is_shown =
             |name| document.kind != SLIP.name || !["expiry_date", "number"].contains(&name);
         let rows = facts.chain(issue.into_iter().take(known).filter(|it| is_shown(it.0)));
+        rows.map(|(name, value)| (self.label(name), self.value(name, value)))
+            .collect()
+    }
+
+    /// The table of a household's members, if the document lists any.
+    pub fn members(self, facts: &[DocumentFact]) -> Option<Members> {
+        let starts_member = |fact: &DocumentFact| fact.name.starts_with("member.");
+        let members = facts.iter().filter(|it| starts_member(it));
+        let details = facts.split(starts_member).skip(1);
+        let rows = members.zip(details).enumerate();
+        let rows = Vec::from_iter(rows.map(|(at, (member, details))| {
+            let detail = |name: &str| {
+                let fact = details.iter().find(|it| it.name == name)?;
+                Some(self.value(name, &fact.value))
+            };
+            let relation = detail("member_relation").or_else(|| detail("member_sex"));
+            let mut relation = relation.unwrap_or_else(|| self.label(&member.name).to_owned());
+            relation.extend(detail("member_mark").map(|mark| format!(" ({mark})")));
+            [
+                (at + 1).to_string(),
+                member.value.clone(),
+                detail("member_birth_date").unwrap_or_default(),
+                detail("member_pin").unwrap_or_default(),
+                relation,
+            ]
+        }));
         // The members of a household without a head are related to its last one.
-        let has_head = document.facts.iter().any(|it| it.name == "member.head");
-        let former = |name: &str| self.find(&format!("former.{name}")).filter(|_| !has_head);
-        rows.map(|(name, value)| {
-            (
-                former(name).unwrap_or_else(|| self.label(name)),
-                self.value(name, value),
-            )
+        let relation = match facts.iter().any(|it| it.name == "member.head") {
+            true => "members.relation",
+            false => "members.former_relation",
+        };
+        let heads = [
+            "members.number",
+            "name",
+            "birth_date",
+            "members.pin",
+            relation,
+        ];
+        (!rows.is_empty()).then(|| Members {
+            title: self.label("member"),
+            heads: heads.map(|it| self.label(it)),
+            rows,
         })
-        .collect()
     }
 }
 
-/// The facts as they are printed: a member's details follow the name on its line.
+/// The members of a household. It holds personal data, so it has no `Debug`.
+pub struct Members {
+    pub title: &'static str,
+    /// Number, name, date of birth, PIN and relation to the head.
+    pub heads: [&'static str; 5],
+    pub rows: Vec<[String; 5]>,
+}
+
+/// The facts that are printed on their own, and not in the [table](Language::members) of members.
 pub fn lines(facts: &[DocumentFact]) -> Vec<(&str, String)> {
-    let mut lines = Vec::<(&str, String)>::new();
-    for DocumentFact { name, value } in facts {
-        match lines.last_mut() {
-            Some((_, line)) if name.starts_with("member_") => {
-                let mut words = vec![Language::Vietnamese.value(name, value)];
-                words.extend(
-                    Language::English
-                        .find(&format!("{name}={value}"))
-                        .map(String::from),
-                );
-                *line = format!("{line} · {}", words.join(" / "));
-            }
-            _ => lines.push((name, value.clone())),
-        }
-    }
-    lines
+    let is_listed = |pin: &str| {
+        let mut pins = facts.iter().filter(|it| it.name == "member_pin");
+        pins.any(|it| it.value == pin)
+    };
+    let own = facts.iter().filter(|it| match it.name.as_str() {
+        "head_pin" => !is_listed(&it.value),
+        name => !name.starts_with("member"),
+    });
+    own.map(|it| (it.name.as_str(), it.value.clone())).collect()
 }

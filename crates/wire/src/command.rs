@@ -240,6 +240,10 @@ fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
     let expected_version = VersionNumber(correct.expected_version);
     let confirm = read_fields(&mut gather, "confirm", &correct.confirm);
     let assumed = read_fields(&mut gather, "assumed", &correct.assumed);
+    let to_head = match (correct.relation, correct.relation_text.as_str()) {
+        (0, "") => None,
+        (relation, text) => read_to_head(&mut gather, relation, text),
+    };
     let whole = move || {
         Some(Command::CorrectPerson(Box::new(CorrectPerson {
             whose: whose?,
@@ -249,6 +253,7 @@ fn read_correct_person(correct: &v1::CorrectPerson) -> Result<Command, Faults> {
             reason: reason?,
             confirm,
             assumed,
+            to_head,
         })))
     };
     gather.finish(whole())
@@ -415,6 +420,11 @@ fn kind_to_wire(command: &Command) -> Kind {
             since: correct.since.map(date_to_wire),
             confirm: field_names(&correct.confirm),
             assumed: field_names(&correct.assumed),
+            relation: correct
+                .to_head
+                .as_ref()
+                .map_or(0, |it| it.relation().code()),
+            relation_text: correct.to_head.as_ref().map(words).unwrap_or_default(),
         })),
         Command::RecordDeath(record) => Kind::RecordDeath(Box::new(v1::RecordDeath {
             pin: record.whose.text(),

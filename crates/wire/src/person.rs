@@ -8,6 +8,7 @@ mod data;
 mod redact;
 pub(crate) mod revision;
 mod slot;
+mod street;
 mod write;
 
 use banyan_domain::values::limits::NATIONALITIES_MAX;
@@ -23,6 +24,7 @@ pub(crate) use data::read_person_data;
 pub use data::{birth_data, person_data_to_wire, places_mut, slot, take_birth};
 pub use redact::with_fields;
 pub use slot::{Entry, Slot, drop_empty, select};
+pub use street::set_stay_street;
 pub use write::{
     birth_date_to_wire, date_to_wire, death_to_wire, document_to_wire, finding_to_wire,
     household_to_wire, link_to_wire, name_to_wire, person_version_to_wire, pin_to_wire,

@@ -140,5 +140,12 @@ fn describe(document: &v1::IssuedDocument) -> String {
     for (label, value) in English.rows(document) {
         table.add_row([label, &value]);
     }
+    if let Some(members) = English.members(&document.facts) {
+        table.add_row([members.title, &members.heads[1..].join(" · ")]);
+        for [number, details @ ..] in members.rows {
+            let known = details.into_iter().filter(|it| !it.is_empty());
+            table.add_row([number, Vec::from_iter(known).join(" · ")]);
+        }
+    }
     format!("{}\n{}", English.label(&document.kind), text_of(&table))
 }

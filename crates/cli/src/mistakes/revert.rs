@@ -41,6 +41,9 @@ pub(crate) struct Revert {
     /// marriage, parentage or adoption, a civil-status extract
     #[arg(long)]
     by_court: bool,
+    /// The source document is the birth certificate, as taking back a corrected parent needs
+    #[arg(long, conflicts_with = "by_court")]
+    by_certificate: bool,
     #[command(flatten)]
     filing: Filing,
 }
@@ -58,6 +61,7 @@ impl Revert {
             .find(|it| source.is_some_and(|source| it.label() == source.command));
         let form = match (self.request || self.withdraw, self.by_court) {
             (_, true) => BY_COURT,
+            _ if self.by_certificate => (LegalBasis::Correction, DocumentKind::BirthCertificate),
             (true, _) => (LegalBasis::Correction, DocumentKind::UpdateForm),
             _ => usual_form(event),
         };

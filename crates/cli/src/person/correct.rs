@@ -1,10 +1,11 @@
 //! `banyan person correct`: replaces the given fields of a record and keeps the others.
 
-use banyan_wire::person::places_mut;
+use banyan_wire::person::{places_mut, set_stay_street};
 use banyan_wire::v1::{self, command::Kind, consistency::Level};
 use clap::{ArgGroup, Args};
 
 use crate::mistakes::duplicate::field;
+use crate::residence::household::to_head;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::field_flags::{FieldFlags, GROUP};
@@ -37,8 +38,20 @@ pub(crate) struct Correct {
     /// The source document is a court decision instead of an update form (DC02)
     #[arg(long)]
     by_court: bool,
+    /// The source document is the birth certificate, as a wrongly linked parent needs
+    #[arg(long, conflicts_with_all = ["by_court", "since"])]
+    by_certificate: bool,
     #[command(flatten)]
     items: FieldFlags<false>,
+    /// House, street or hamlet of the permanent residence; of a registered one, for all members
+    #[arg(long, value_name = "WORDS", group = GROUP, conflicts_with = "permanent-residence")]
+    street: Option<String>,
+    /// House, street or hamlet of the temporary residence
+    #[arg(long, value_name = "WORDS", group = GROUP)]
+    stay_street: Option<String>,
+    /// Relation to the head of the household, as in `household join`
+    #[arg(long, value_name = "RELATION", group = GROUP, conflicts_with = "since")]
+    relation: Option<String>,
     /// Change nothing, but close a task that asks for a review, as after a death or a parting
     #[arg(long, group = GROUP)]
     reviewed: bool,
@@ -126,10 +139,18 @@ fn command_of(
     faults: &mut Faults,
 ) -> v1::Command {
     correct.items.apply(&mut data, faults);
+    correct.apply_streets(&mut data, faults);
+    let relation = correct.relation.as_deref();
+    let relation = relation.map(|words| to_head("--relation", words, faults));
+    let (relation, relation_text) = relation.unwrap_or_default();
     let since = correct.since.as_deref();
     let since = since.and_then(|date| faults.date("--since", date));
     let paper = match since {
         _ if correct.by_court => BY_COURT,
+        _ if correct.by_certificate => (
+            v1::LegalBasis::Correction,
+            v1::DocumentKind::BirthCertificate,
+        ),
         // What is declared stands on the same form; nobody decides on it.
         Some(_) if correct.is_declared() => {
             (v1::LegalBasis::Correction, v1::DocumentKind::UpdateForm)
@@ -145,11 +166,26 @@ fn command_of(
         since,
         confirm: correct.confirm.clone(),
         assumed: Vec::new(),
+        relation,
+        relation_text,
     }));
     correct.paper.carries(paper, record, faults)
 }
 
 impl Correct {
+    fn apply_streets(&self, data: &mut v1::PersonData, faults: &mut Faults) {
+        match (&self.street, &mut data.permanent_residence) {
+            (Some(street), Some(home)) => home.detail.clone_from(street),
+            (Some(_), None) => faults.add("--street", "the person has no permanent residence"),
+            (None, _) => {}
+        }
+        match (&self.stay_street, &mut data.temporary_residence) {
+            (Some(street), Some(stay)) => set_stay_street(stay, self.write.day(), street),
+            (Some(_), None) => faults.add("--stay-street", "the person has no temporary residence"),
+            (None, _) => {}
+        }
+    }
+
     /// Whether nothing changes that an office or a court has to decide on.
     fn is_declared(&self) -> bool {
         !self.items.has(|entry| entry.field.info().decided)
@@ -217,6 +253,27 @@ mod tests {
         assert_eq!(father.name.unwrap().given, "Sơn");
         assert_eq!(data.mother.unwrap().name.unwrap().given, "Na");
         assert_eq!(data.cmnd, "187000001");
+    }
+
+    #[test]
+    fn a_parent_is_replaced_or_removed_whole() {
+        let mut data = record();
+        data.father.get_or_insert_default().cmnd = "187000001".into();
+        data.mother.get_or_insert_default().pin = "001160000001".into();
+        let items = [
+            "--father",
+            "Lò Sơn",
+            "--father-pin",
+            "001060000002",
+            "--mother",
+            "",
+        ];
+        let correct = typed(&items).unwrap();
+        correct.items.apply(&mut data, &mut Faults::default());
+        let father = data.father.unwrap();
+        assert_eq!([father.pin, father.cmnd], ["001060000002", ""]);
+        assert_eq!(data.mother, None);
+        assert!(typed(&items[2..]).is_err());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Flags for a person's fields, derived from the field table.
 
 use banyan_domain::{FieldKind, PersonField};
-use banyan_wire::person::{Entry, Slot, drop_empty};
+use banyan_wire::person::{Entry, Slot, drop_empty, slot};
 use banyan_wire::{text, v1};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
@@ -27,7 +27,7 @@ impl<const BIRTH: bool> FieldFlags<BIRTH> {
             _ if BIRTH => entry.is_at_birth(),
             FieldKind::Relative => {
                 let is_parent = matches!(entry.field, PersonField::Father | PersonField::Mother);
-                is_parent && entry.part == "name"
+                is_parent && matches!(entry.part, "name" | "pin")
             }
             _ => true,
         };
@@ -50,6 +50,17 @@ impl<const BIRTH: bool> FieldFlags<BIRTH> {
             let argument = &format!("--{}", flag(*entry));
             // In a correction, an empty value clears the field.
             let clears = !BIRTH && typed.is_empty();
+            if !BIRTH && let Slot::Relative(relative) = slot(data, entry.field) {
+                if clears && entry.part == "name" {
+                    *relative = None;
+                    continue;
+                }
+                // Another PIN means another person, to whom the other details do not apply.
+                let is_replaced = |pin: &str| entry.part == "pin" && pin != text::compact(typed);
+                if let Some(other) = relative.as_mut().filter(|it| is_replaced(&it.pin)) {
+                    (other.cmnd, other.nationality) = Default::default();
+                }
+            }
             match Self::narrowed(*entry, entry.slot(data)) {
                 Slot::Choice(code, _) if clears => *code = 0,
                 Slot::Place(place) if clears => *place = None,
@@ -91,8 +102,12 @@ impl<const BIRTH: bool> FieldFlags<BIRTH> {
             Slot::Code(..) => ": two digits or a name".into(),
             Slot::Countries(_) if BIRTH => ", may be repeated".into(),
             Slot::Countries(_) => ", may be repeated; replaces all recorded nationalities".into(),
-            Slot::Number(_) if entry.part == "pin" => "; `-` reads it from standard input".into(),
-            Slot::Name(_) if !BIRTH && entry.part == "name" => "; the PIN stays as recorded".into(),
+            Slot::Number(_) if BIRTH && entry.part == "pin" => {
+                "; `-` reads it from standard input".into()
+            }
+            Slot::Name(_) if !BIRTH && entry.part == "name" => {
+                "; keeps the PIN, and empty removes the parent".into()
+            }
             _ => String::new(),
         };
         let first_law = banyan_domain::law::ITEM_LISTS[0].items;
@@ -154,7 +169,14 @@ impl<const BIRTH: bool> Args for FieldFlags<BIRTH> {
     fn augment_args(command: Command) -> Command {
         command.args(Self::entries().into_iter().map(|entry| {
             let is_list = entry.field.info().kind == FieldKind::Countries;
+            let name = (!BIRTH && entry.part == "pin").then(|| {
+                flag(Entry {
+                    part: "name",
+                    ..entry
+                })
+            });
             Arg::new(flag(entry))
+                .requires_all(name)
                 .long(flag(entry))
                 .value_name(value_name(entry))
                 .help(Self::help(entry))

@@ -198,6 +198,7 @@ fn page(count: u32, call: usize, request: &v1::GetHistoryRequest) -> v1::GetHist
             .collect(),
         more: last < count,
         reversible: Vec::new(),
+        relations: Vec::new(),
         as_of: Some(v1::AsOf {
             position: call as u64 + 1,
             token: (call + 1).to_string().into(),

@@ -38,8 +38,9 @@ pub(super) fn death(page: &Page, input: &mut Input) -> Draft {
 }
 
 pub(super) fn marriage(page: &Page, input: &mut Input) -> Draft {
-    input.suggest("date", ui::date(Some(&page.today())));
-    if input.is_new() {
+    // A couple who are already linked bring an earlier certificate.
+    if input.is_new() && !input.checked("other_pin") {
+        input.suggest("date", ui::date(Some(&page.today())));
         input.set_place("place", own_place(page).as_ref());
     }
     let fields = vec![

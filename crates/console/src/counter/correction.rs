@@ -3,6 +3,8 @@
 //! The command replaces the whole record, and names the version that it expects. So the form applies
 //! only the edited items to the latest version, and shows what others have changed meanwhile.
 
+mod registered;
+
 use axum::extract::Path;
 use axum::response::Response;
 use banyan_domain::{CommandName, DocumentKind, FIELDS, FieldInfo, FindingCode, PersonField};
@@ -11,6 +13,7 @@ use banyan_wire::person::Entry;
 use banyan_wire::v1::{self, command::Kind};
 use maud::{Markup, html};
 
+use self::registered::Chosen;
 use super::{OFFICES, events, history, person_form, relatives, requests};
 use crate::failure::is_temporary;
 use crate::form::{Field, Form, is_confirmed, source_fields};
@@ -50,15 +53,23 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
         .collect();
     // The queue also links here for tasks that the record's findings do not show.
     let is_review = is_ticked(REVIEWED);
-    if entries.is_empty() && !is_review {
-        return Ok(choose(&page, &input, &before, about));
+    let chosen = Chosen::of(&input);
+    if entries.is_empty() && chosen.is_empty() && !is_review {
+        let more = Box::pin(registered::offered(&page, &before)).await?;
+        return Ok(choose(&page, &input, &before, more, about));
     }
+    let mut parents = registered::linked_parents(&opened, &entries);
+    parents.retain(|_| registered::is_enabled(&page));
     if input.is_new() {
         input = filled(&before);
+        Box::pin(chosen.suggest(&page, &before, &mut input)).await?;
+        if !parents.is_empty() {
+            input.suggest("document.kind", DocumentKind::BirthCertificate.code());
+        }
         input.suggest("pin", person::number(&before));
         input.suggest(EXPECTED, before.version);
         input.suggest("document.kind", DocumentKind::UpdateForm.code());
-    } else if let Some(latest) = Box::pin(newer(&page, &input, &before, &entries)).await? {
+    } else if let Some(latest) = Box::pin(newer(&page, &input, &before, &entries, chosen)).await? {
         rebase(&mut input, &before, &latest, &entries);
         // Under the old key, the registry can only refuse the old version.
         input.set("key", page.new_key());
@@ -66,14 +77,19 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
         before = latest;
     }
     input.set(OPENED, opened.version.to_string());
+    for parent in &parents {
+        registered::drop_replaced(&mut input, &filled(&opened), parent);
+    }
     Box::pin(relatives::look_up(&page, &mut input, false)).await?;
-    let after = corrected(&before, &input, &entries);
+    let after = corrected(&before, &input, &entries, chosen);
+    let is_unchanged = is_same(&before, &after) && chosen.relation(&input).is_none();
     let mut fields = Vec::from(["pin", OPENED, EXPECTED, relatives::FOUND].map(Field::hidden));
     fields.extend(
         entries
             .iter()
             .map(|it| person_form::control(&page, &input, *it)),
     );
+    fields.extend(chosen.fields(&page));
     fields.extend([
         Field::check(CONFIRMS, "civil.confirms").hint("civil.confirms_hint"),
         Field::heading("counter.about_change"),
@@ -85,15 +101,12 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     fields.extend(source_fields(&page, CommandName::CorrectPerson, &mut input));
     let meanwhile = meanwhile(&page, &opened, &before, &after);
     let form = Form::new(TITLE, fields)
-        .intro(html! { (about) (meanwhile) p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
+        .intro(html! { (about) (meanwhile) @if !parents.is_empty() { p.notice { (page.t("civil.wrong_parent")) } } p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
         .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
-        .refuse_if(!is_review && !input.checked(CONFIRMS) && is_same(&before, &after), "civil.unchanged");
-    let accepted = Box::pin(form.run(&page, &input, command(&input, &after, &entries))).await?;
-    let done = if is_same(&before, &after) {
-        "civil.check"
-    } else {
-        TITLE
-    };
+        .refuse_if(!is_review && !input.checked(CONFIRMS) && is_unchanged, "civil.unchanged");
+    let command = command(&input, &after, &entries, chosen);
+    let accepted = Box::pin(form.run(&page, &input, command)).await?;
+    let done = if is_unchanged { "civil.check" } else { TITLE };
     Ok(Box::pin(events::saved(&page, &input, done, &accepted)).await)
 }
 
@@ -105,15 +118,23 @@ fn corrected(
     before: &v1::PersonVersion,
     input: &Input,
     entries: &[Entry],
+    chosen: Chosen,
 ) -> Box<v1::PersonVersion> {
     let mut after = Box::new(before.clone());
     let data = after.data.get_or_insert_default();
     person_form::apply_edits(data, input, entries.iter().copied());
     relatives::fill_in(data, input);
+    chosen.apply(data, input);
     after
 }
 
-fn command(input: &Input, after: &v1::PersonVersion, entries: &[Entry]) -> v1::Command {
+fn command(
+    input: &Input,
+    after: &v1::PersonVersion,
+    entries: &[Entry],
+    chosen: Chosen,
+) -> v1::Command {
+    let to_head = chosen.relation(input);
     let confirmed = entries.iter().filter(|_| input.checked(CONFIRMS));
     let mut confirmed = Vec::from_iter(confirmed.map(|it| it.field));
     confirmed.dedup();
@@ -125,6 +146,8 @@ fn command(input: &Input, after: &v1::PersonVersion, entries: &[Entry]) -> v1::C
         since: input.date("since"),
         confirm: banyan_wire::field_names(&confirmed),
         assumed: Vec::new(),
+        relation: to_head.as_ref().map_or(0, |it| it.relation),
+        relation_text: to_head.map(|it| it.text).unwrap_or_default(),
     };
     input.command(Kind::CorrectPerson(correction.into()))
 }
@@ -135,6 +158,7 @@ async fn newer(
     input: &Input,
     before: &v1::PersonVersion,
     entries: &[Entry],
+    chosen: Chosen,
 ) -> Result<Option<Box<v1::PersonVersion>>, Failure> {
     if is_confirmed(page, input) {
         effects::try_to_catch_up(page).await;
@@ -144,7 +168,8 @@ async fn newer(
     let Some(latest) = latest.map(|it| it.version) else {
         return Ok(None);
     };
-    let sent = command(input, &corrected(before, input, entries), entries);
+    let after = corrected(before, input, entries, chosen);
+    let sent = command(input, &after, entries, chosen);
     match page.dry_run(input.get("key"), sent).await {
         // Only the repetition of a saved command passes with an old version.
         Ok(_) => Ok(None),
@@ -232,7 +257,7 @@ fn label(page: &Page, item: &FieldInfo) -> &'static str {
     }
 }
 
-/// The items that a correction can change. A residence that an office registered is not one.
+/// The items that a correction can change. Of a registered residence, only the street address is.
 fn items(subject: &v1::PersonVersion) -> impl Iterator<Item = &'static FieldInfo> + use<> {
     let is_registered = subject.residence.iter().any(|it| !it.from_forms);
     FIELDS.iter().filter(move |it| {
@@ -252,11 +277,18 @@ fn due_review(subject: &v1::PersonVersion) -> Option<&'static str> {
         .or(has(FindingCode::TooManyCandidates).then_some("civil.matches_checked"))
 }
 
-fn choose(page: &Page, input: &Input, subject: &v1::PersonVersion, about: Markup) -> Response {
+fn choose(
+    page: &Page,
+    input: &Input,
+    subject: &v1::PersonVersion,
+    more: Vec<(&'static str, &'static str)>,
+    about: Markup,
+) -> Response {
     let review = due_review(subject).map(|key| (REVIEWED, page.t(key)));
     let choices = review
         .into_iter()
-        .chain(items(subject).map(|it| (it.name, label(page, it))));
+        .chain(items(subject).map(|it| (it.name, label(page, it))))
+        .chain(more);
     let choices = choices.map(|(value, label)| (value.to_owned(), label.to_owned()));
     let field = Field::checks("change", "civil.which", choices.collect()).hint("civil.which_hint");
     let error = input.checked("chosen").then(|| page.t("civil.choose_one"));

@@ -99,11 +99,13 @@ async fn suggest_from_record(page: &Page, job: &Job, input: &mut Input) -> Resul
         }
         Name::JoinHousehold => newborn::suggest_home(page, &subject, input).await?,
         Name::RegisterBirth => registration::suggest_parents(page, &subject, input)?,
-        Name::EndMarriage => {
+        Name::EndMarriage | Name::RegisterMarriage if job.path != "foreign-marriage" => {
             let mut links = subject.links.iter();
             let spouse = links.find(|it| it.tie() == Tie::Spouse && it.ended.is_none());
             input.set("other_pin", spouse.map_or("", |it| &it.pin));
+            // A spouse who is only named may be a former one.
             let named = subject.data.and_then(|data| data.spouse);
+            let named = named.filter(|_| name == Name::EndMarriage);
             input.suggest("other_pin", named.unwrap_or_default().pin);
         }
         // Only the second record of a pair can be one without a PIN.

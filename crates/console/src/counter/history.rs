@@ -26,6 +26,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     let v1::GetHistoryResponse {
         versions,
         reversible,
+        relations,
         ..
     } = read_page(&page, &person::number(&subject), after, newest - after).await?;
     let linked = versions
@@ -49,6 +50,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                         } @else {
                             details { summary { (page.t("counter.first_version")) } (person::details(&page, version)) }
                         }
+                        @for it in relations.iter().filter(|it| it.version == version.version) { (corrected_relation(&page, it)) }
                         (scans.of_version(&page, version))
                         (reversal::links(&page, &subject, version, &reversible))
                     }
@@ -59,6 +61,15 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
         (scans.of_merged(&page))
     };
     Ok(page.render_bare(page.t("counter.history"), body))
+}
+
+pub(super) fn corrected_relation(page: &Page, corrected: &v1::CorrectedRelation) -> Markup {
+    let [old, new] = [&corrected.before, &corrected.after].map(|member| {
+        let member = member.clone().unwrap_or_default();
+        let sex = v1::Sex::Unspecified;
+        crate::relation::label(page, member.relation(), &member.relation_text, sex)
+    });
+    html! { p { (page.t("field.relation")) ": " del { (old) } " → " ins { (new) } } }
 }
 
 pub(super) async fn read(

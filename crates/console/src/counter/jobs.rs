@@ -55,7 +55,7 @@ pub(crate) const JOBS: &[Job] = {
     &[
         job("birth", Name::RegisterBirth, BirthCertificate, Civil, Typed(registration::birth), |it| it.is_at_least(14)),
         job("death", Name::RecordDeath, DeathCertificate, Civil, Typed(civil_status::death), |it| !it.is_deceased()),
-        job("marriage", Name::RegisterMarriage, MarriageCertificate, Civil, Typed(civil_status::marriage), |it| it.may_marry()),
+        job("marriage", Name::RegisterMarriage, MarriageCertificate, Civil, Typed(civil_status::marriage), |it| it.may_marry() || it.lacks_certificate()),
         job("foreign-marriage", Name::RegisterMarriage, MarriageCertificate, Civil, Typed(kinship::foreign_spouse), |it| it.may_marry()),
         job("divorce", Name::EndMarriage, CourtDecision, Civil, Typed(civil_status::divorce), |it| it.is_linked(&[Tie::Spouse])),
         job("end-named-marriage", Name::EndMarriage, CourtDecision, Civil, OnRecord(kinship::end_named_marriage), |it| it.has_unlinked_spouse()),

@@ -106,6 +106,7 @@ async fn prepare(
             (history::provenance(page, before, event))
             (marks(page, event))
             @if let Some(before) = before { (history::differences(page, before, event)) }
+            @for it in read.relations.iter().filter(|it| it.version == version) { (history::corrected_relation(page, it)) }
             (request)
         }
     })
@@ -128,7 +129,13 @@ fn suggest_decision(page: &Page, event: &v1::PersonVersion, is_requested: bool, 
     let asks = !is_requested && (needs_two || is_referred);
     input.suggest("how", if asks { "request" } else { "decide" });
     input.suggest("authority", authority.code());
-    let usual = Some(DocumentKind::AuthorityDecision).filter(|it| it.carries(authority));
+    // Linking a parent again needs a document that names them.
+    let has_unlinked = event.links.iter().any(|link| {
+        let mut ends = link.ended.iter();
+        link.tie() == Tie::Parent && ends.any(|it| it.recorded == event.version)
+    });
+    let usual = Some(DocumentKind::AuthorityDecision)
+        .filter(|it| it.carries(authority) && !(authority == Name::CorrectPerson && has_unlinked));
     input.suggest(
         "document.kind",
         usual.unwrap_or(DocumentKind::CivilStatusExtract).code(),

@@ -114,6 +114,12 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
                 h2 { (title(language, &document.kind).unwrap_or_default()) }
                 @if tone == "bad" { p.hint { (language.t("documents.as_issued")) } }
                 (ui::summary(wording(language).rows(document)))
+                @if let Some(members) = wording(language).members(&document.facts) {
+                    h3 { (members.title) }
+                    (ui::table(members.title, &members.heads, html! {
+                        @for row in &members.rows { tr { @for cell in row { td { (cell) } } } }
+                    }))
+                }
             }
         }
     }

@@ -43,7 +43,10 @@ impl Language {
             } else {
                 "failure.other"
             };
-            self.find(&detail.name)
+            // An error may have its own advice for a field.
+            let field = detail.faults.first().map_or("", |it| &it.field);
+            self.find(&format!("{}.{field}", detail.name))
+                .or_else(|| self.find(&detail.name))
                 .unwrap_or_else(|| self.t(other))
                 .to_owned()
         })

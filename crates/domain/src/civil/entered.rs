@@ -39,7 +39,8 @@ pub struct Entered {
     pub household_number: Option<Text<HOUSEHOLD_NUMBER_CHARS_MAX>>,
     /// The fields whose values came from an import's flag, a list's heading or a default, sorted.
     pub assumed: Vec<PersonField>,
-    /// This version's correction has confirmed a value that was only inferred.
+    /// This version's correction has entered what the data does not show: it has confirmed an
+    /// inferred value, or changed a registered member's relation to the head.
     pub is_confirmation: bool,
     /// This version only follows a change to another record, or an upgrade.
     pub is_derived: bool,

@@ -147,6 +147,8 @@ pub struct CorrectPerson {
     pub confirm: Vec<crate::PersonField>,
     /// The changed fields whose new values no source has stated.
     pub assumed: Vec<crate::PersonField>,
+    /// The right relation to the head, if that was wrong.
+    pub to_head: Option<crate::RelationToHead>,
 }
 
 /// Records a death, or that a court declared the person missing.
@@ -591,6 +593,9 @@ impl Command {
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
             Self::RegisterPerson(it) | Self::ImportPerson(it, _) if !it.assumed.is_empty() => {
                 return Feature::ValueOrigins.level();
+            }
+            Self::CorrectPerson(it) if it.to_head.is_some() => {
+                return Feature::ResidenceCorrections.level();
             }
             Self::CorrectPerson(it) if !it.confirm.is_empty() || !it.assumed.is_empty() => {
                 return Feature::ValueOrigins.level();

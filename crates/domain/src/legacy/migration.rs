@@ -489,6 +489,7 @@ fn envelope(
             reason: Reason::new(reason).map_err(unreadable)?,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         })),
     })
 }

@@ -168,6 +168,7 @@ impl Registry {
             reason: reason(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         };
         self.send(centre(), Command::CorrectPerson(Box::new(command)))
             .unwrap();

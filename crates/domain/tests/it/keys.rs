@@ -109,6 +109,7 @@ fn body(number: u8, view: &MemoryView) -> Command {
             reason: Text::new("wrongly entered").unwrap(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         })),
         4 => death_of(first.whose(), "2026-11-01", province("40")),
         // A date that comes while the sequence runs.

@@ -11,6 +11,7 @@ mod candidates;
 mod cards;
 mod claims;
 mod concerned;
+mod corrections;
 mod deletions;
 mod drafts;
 mod family_facts;

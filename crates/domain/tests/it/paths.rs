@@ -61,6 +61,7 @@ fn a_form_names_fields_under_data_and_a_birth_at_the_top() {
         reason: Text::new("wrongly entered").unwrap(),
         confirm: Vec::new(),
         assumed: Vec::new(),
+        to_head: None,
     }));
     assert_eq!(refused(&view, 6, correction), future("data.birth_date"));
 }

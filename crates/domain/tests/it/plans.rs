@@ -176,6 +176,7 @@ impl Plan {
                     reason: Text::new("wrongly entered").unwrap(),
                     confirm: Vec::new(),
                     assumed: Vec::new(),
+                    to_head: None,
                 }))
             }
             5 => Command::RecordDeath(Box::new(RecordDeath {

@@ -71,6 +71,7 @@ impl Office {
             reason: Text::new("as declared").unwrap(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         };
         self.send(Command::CorrectPerson(correction.into()), today());
     }

@@ -411,6 +411,7 @@ impl Registry {
                     reason: reason(given),
                     confirm: given.fields("confirm"),
                     assumed: given.fields("assumed"),
+                    to_head: given.get("relation").map(crate::words::to_head),
                 }))
             }
             CommandName::AnnulDeath => {

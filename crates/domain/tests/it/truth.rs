@@ -86,6 +86,7 @@ impl Life {
             reason: Text::new("as the paper has it").unwrap(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         })));
     }
 }

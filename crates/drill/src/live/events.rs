@@ -194,6 +194,8 @@ impl Village {
             since: None,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            relation: 0,
+            relation_text: String::new(),
         }));
         let accepted = self.write(offices, by, UPDATE, corrected).await?.is_some();
         self.people[person].facts.version += u32::from(accepted);

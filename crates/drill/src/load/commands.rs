@@ -83,6 +83,8 @@ pub fn correction(person: &Known, seed: u64, index: u64, step: u32) -> v1::Comma
         since: None,
         confirm: Vec::new(),
         assumed: Vec::new(),
+        relation: 0,
+        relation_text: String::new(),
     }));
     let document = (v1::DocumentKind::UpdateForm, "CN");
     let basis = v1::LegalBasis::Correction;
@@ -130,6 +132,8 @@ pub fn other_sex(person: &Known, seed: u64, index: u64) -> v1::Command {
         since: None,
         confirm: Vec::new(),
         assumed: Vec::new(),
+        relation: 0,
+        relation_text: String::new(),
     }));
     let document = (v1::DocumentKind::UpdateForm, "GT");
     let basis = v1::LegalBasis::Correction;

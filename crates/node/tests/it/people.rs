@@ -168,6 +168,8 @@ pub(crate) fn correct(number: u64, pin: &str, version: u32, data: PersonData) ->
             since: None,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            relation: 0,
+            relation_text: String::new(),
         })),
     )
 }

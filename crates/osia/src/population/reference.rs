@@ -80,6 +80,8 @@ async fn correct(request: &Request, record: &v1::PersonVersion, identity: &Ident
             since: None,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            relation: 0,
+            relation_text: String::new(),
         };
         request
             .submit(

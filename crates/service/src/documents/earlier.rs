@@ -14,8 +14,9 @@ use super::facts::Stated;
 const OVER: &str = "divorced_or_widowed";
 
 /// Groups of facts that a document may lack without being wrong: releases before 0.4.0 printed
-/// none of them, and a parent may be registered later.
-const DETAILS: [&[&str]; 5] = [
+/// none of them, a parent may be registered later, and a household may get its number later.
+const DETAILS: [&[&str]; 6] = [
+    &["household_number"],
     &["father_birth_date"],
     &["mother_birth_date"],
     &["father_pin"],

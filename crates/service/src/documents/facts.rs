@@ -21,7 +21,7 @@ use banyan_domain::{
 };
 use banyan_storage::ReadView;
 use banyan_wire::person::pin_to_wire;
-use banyan_wire::v1::DocumentFact;
+use banyan_wire::v1::{DocumentFact, Relation};
 
 use super::marriage;
 use super::refusal::Refusal;
@@ -467,8 +467,13 @@ impl Gatherer<'_> {
             ..
         } = statement.ok_or(Refusal::NO_RESIDENCE)?;
         self.set("temporary_residence", &content.temporary_residence);
-        if let Some(id) = self.person.residence.and_then(|it| it.household())
-            && let Some(head) = self.view.household(id)?.and_then(|it| it.head())
+        let home = self.person.residence.and_then(|it| it.household());
+        let household = home.map_or(Ok(None), |id| self.view.household(id))?;
+        let number = household.as_ref().and_then(|it| it.number.as_ref());
+        if let Some(number) = number.filter(|_| self.stated.has_marks) {
+            self.set("household_number", number.as_str());
+        }
+        if let Some(head) = household.and_then(|it| it.head())
             && let Some(head) = self.view.version(head)?
         {
             self.set("head_pin", pin_to_wire(head.pin.as_ref()));
@@ -478,7 +483,13 @@ impl Gatherer<'_> {
                 .into_iter()
                 .find(|it| *it == stated.mark);
             self.marks.extend(mark.map(|it| ("member", it)));
+            // The sex tells a wife from a husband.
+            let sex = match stated.relation() {
+                Relation::Spouse if self.stated.has_marks => member.sex.label().to_lowercase(),
+                _ => String::new(),
+            };
             let details = [
+                ("member_sex", sex),
                 ("member_birth_date", member.born.to_string()),
                 ("member_pin", member.pin),
             ];

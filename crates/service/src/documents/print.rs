@@ -1,6 +1,8 @@
 //! Names a document's issuer, and puts the document on paper in both languages.
 
-use banyan_card::sheet::{Cell, Sheet};
+use std::array::from_fn;
+
+use banyan_card::sheet::{Cell, Sheet, Table};
 use banyan_document::words::Language::{self, English, Vietnamese};
 use banyan_document::words::lines;
 use banyan_document::{Claims, SLIP};
@@ -112,12 +114,15 @@ pub(super) fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &s
             .iter()
             .map(|(name, value)| cell(name, value))
             .collect(),
+        table: members(document),
         note: sentences(&[&format!("{}.note", document.kind)]),
         issue: vec![
             cell("issued_date", &document.issued),
             term,
             cell("officer", &document.officer),
         ],
+        // Nobody signs a document that a citizen has printed.
+        signature: (!document.officer.is_empty()).then(|| sentences(&["signature"])),
         instructions: match (claims, address) {
             (None, _) => sentences(&[ends, "verify.legacy"]),
             (_, "") => sentences(&["verify.marked", ends, "verify.office"]),
@@ -128,8 +133,26 @@ pub(super) fn sheet(document: &IssuedDocument, claims: Option<&Claims>, code: &s
     }
 }
 
+fn members(document: &IssuedDocument) -> Option<Table> {
+    let vietnamese = Vietnamese.members(&document.facts)?;
+    let english = English.members(&document.facts)?;
+    let rows = vietnamese.rows.iter().zip(&english.rows);
+    Some(Table {
+        title: pair(vietnamese.title, english.title),
+        heads: from_fn(|at| pair(vietnamese.heads[at], english.heads[at])),
+        rows: rows
+            .map(|(first, second)| from_fn(|at| pair(&first[at], &second[at])))
+            .collect(),
+    })
+}
+
 fn both(text: impl Fn(Language) -> String) -> String {
-    let mut texts = vec![text(Vietnamese), text(English)];
-    texts.dedup();
-    texts.join(" / ")
+    pair(&text(Vietnamese), &text(English))
+}
+
+fn pair(vietnamese: &str, english: &str) -> String {
+    match vietnamese == english {
+        true => vietnamese.to_owned(),
+        false => format!("{vietnamese} / {english}"),
+    }
 }

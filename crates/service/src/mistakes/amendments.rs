@@ -2,7 +2,9 @@
 
 use banyan_domain::engine::Feature;
 use banyan_domain::mistakes::{EventEffect, Standing};
-use banyan_domain::{CalendarDate, PersonId, PersonVersion, VersionNumber, View as _, ViewFault};
+use banyan_domain::{
+    CalendarDate, HouseholdVersion, PersonId, PersonVersion, VersionNumber, View as _, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::person::birth_date_to_wire;
 use banyan_wire::v1;
@@ -64,6 +66,39 @@ impl Amendments {
             dated: effect.is_dated(made),
         })
     }
+}
+
+/// Returns the change that a version made to a registered member's relation to the head.
+pub(crate) fn corrected_relation(
+    view: &ReadView,
+    made: &PersonVersion,
+) -> Result<Option<v1::CorrectedRelation>, ViewFault> {
+    let Some(id) = made.residence.and_then(|it| it.household()) else {
+        return Ok(None);
+    };
+    let relation = |household: &HouseholdVersion| {
+        let mut registered = household.members.iter().filter(|it| !it.from_form);
+        let to_head = &registered.find(|it| it.person == made.person)?.to_head;
+        Some(v1::NamedMember {
+            pin: String::new(),
+            relation: to_head.relation().code(),
+            relation_text: to_head.words().map_or("", |it| it.as_str()).to_owned(),
+        })
+    };
+    let mut later = view.household(id)?;
+    while let Some(household) = later.take_if(|it| it.time >= made.provenance.time) {
+        let previous = VersionNumber(household.version.get().saturating_sub(1));
+        later = view.household_at(id, previous)?;
+        if household.made_by == (made.person, made.version) {
+            let (before, after) = (later.as_ref().and_then(relation), relation(&household));
+            return Ok((before != after).then(|| v1::CorrectedRelation {
+                version: made.version.get(),
+                before,
+                after,
+            }));
+        }
+    }
+    Ok(None)
 }
 
 impl Service {

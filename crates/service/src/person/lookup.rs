@@ -20,7 +20,7 @@ use banyan_wire::v1::{
 };
 
 use super::reading::{for_citizen, for_office, inferred_fields};
-use crate::mistakes::amendments::{Amendments, is_amendable};
+use crate::mistakes::amendments::{Amendments, corrected_relation, is_amendable};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::{ResponseBudget, denied, is_found, judge_look_up, with_fields};
@@ -197,6 +197,7 @@ fn history_page(
     let (mut page, mut room) = (GetHistoryResponse::default(), ResponseBudget::default());
     let amendments = Amendments::after(view, newest.person, after.max(VersionNumber(1)))?;
     let mut before = view.version_at(newest.person, after)?;
+    let mut marked = Vec::new();
     view.visit_history(newest.person, after, |version| {
         let entered = Some(entered_by(&version)).filter(|it| *it != version.data);
         let mut shown = with_fields(&version, Fields::All);
@@ -205,12 +206,17 @@ fn history_page(
         page.more = page.versions.len() == limit || !room.takes(&shown);
         if !page.more {
             page.versions.push(shown);
+            let is_marked = version.entered.iter().any(|it| it.is_confirmation);
+            marked.extend(is_marked.then(|| version.clone()));
             page.reversible
                 .extend(amendments.reversible(before.as_ref(), &version, newest));
         }
         before = Some(version);
         !page.more
     })?;
+    for version in &marked {
+        page.relations.extend(corrected_relation(view, version)?);
+    }
     if !page.reversible.is_empty() && !is_amendable(view, newest)? {
         page.reversible.clear();
     }

@@ -160,6 +160,7 @@ impl Town {
                     reason,
                     confirm: Vec::new(),
                     assumed: Vec::new(),
+                    to_head: None,
                 }))
             }
             6 if one.death.is_some() => Command::AnnulDeath(Box::new(AnnulDeath {

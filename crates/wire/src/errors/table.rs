@@ -279,7 +279,7 @@ codes! {
         => "For a guardianship, appoint another guardian. Otherwise notify the centre.";
     HeldByLink 325 "BNY-0325" "HELD_BY_LINK" Rejection FailedPrecondition 409
         "the correction changes a field derived from a registered relationship"
-        => "Register or end the marriage, parentage, guardianship or residence instead.";
+        => "Take back a wrong event with `banyan person revert`, or register the new one. Correct a birth's wrong parent with `--by-certificate`.";
     PinNotDue 326 "BNY-0326" "PIN_NOT_DUE" Rejection FailedPrecondition 409
         "the person does not need a new PIN"
         => "Check the record: the PIN matches it or has already been replaced.";

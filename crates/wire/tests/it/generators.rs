@@ -484,6 +484,7 @@ pub(crate) fn command() -> BoxedStrategy<Command> {
                     since,
                     confirm: some_fields(&data),
                     assumed: some_fields(&data).into_iter().skip(1).collect(),
+                    to_head: None,
                     data: data.into(),
                     reason,
                 }))

@@ -77,6 +77,16 @@ impl Facts<'_> {
         self.is_at_least(18) && !self.is_linked(&[Tie::Spouse])
     }
 
+    /// Only forms or lists say that the person is married to the linked spouse.
+    pub(super) fn lacks_certificate(&self) -> bool {
+        let mut spouses = self
+            .person
+            .links
+            .iter()
+            .filter(|it| it.tie() == Tie::Spouse);
+        self.is_active() && spouses.any(|it| it.ended.is_none() && it.from_forms)
+    }
+
     pub(super) fn lacks_parent(&self) -> bool {
         self.says(|it| it.father.is_none() || it.mother.is_none())
     }

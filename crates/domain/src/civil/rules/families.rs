@@ -6,6 +6,7 @@
 
 mod assumed;
 mod close_marriages;
+mod corrections;
 mod couples;
 pub(crate) mod dates;
 mod derive;
@@ -63,7 +64,7 @@ pub(crate) struct Family<'a> {
     queue: VecDeque<At>,
     /// Records that need a version even if their derived values stay.
     restated: Vec<At>,
-    /// The command has confirmed an inferred value of its first record.
+    /// The command has confirmed an inferred value of its first record, or corrected its seat.
     has_confirmed: bool,
     /// Records whose implied partner is looked for in earlier households too.
     survivors: Vec<At>,

@@ -11,6 +11,7 @@ pub(crate) mod exactness;
 mod fields;
 mod links;
 mod parting;
+mod registered;
 mod reinstatement;
 mod residence;
 
@@ -213,7 +214,7 @@ fn amend(work: &Work<'_>, event: Event, date: Option<DeathDate>) -> Result<Chang
             EventEffect::Death => death::revert(work, &event),
             EventEffect::Link => links::revert(work, event),
             EventEffect::LinkEnd => links::reopen(work, event),
-            EventEffect::Fields => fields::revert(work, event),
+            EventEffect::Fields => fields::revert(work, registered::restore(work, event)?),
             EventEffect::Residence => residence::revert(work, event, true),
             EventEffect::Head => residence::revert_head(work, event),
             EventEffect::Void => reinstatement::revert(work, event),

@@ -2,7 +2,7 @@
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
-use super::{dated_change, findings};
+use super::{dated_change, findings, registered};
 use crate::civil::link::RelationshipRole;
 use crate::civil::rules::naming;
 use crate::engine::command::CorrectPerson;
@@ -13,7 +13,7 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::ViewFault;
-use crate::law::policy::{self, Denial, Resource};
+use crate::law::policy::{Denial, Resource};
 use crate::mistakes::rules::duplicate::card_of_closed;
 use crate::person::pin::Contradiction;
 use crate::person::record::{PersonData, RelatedPerson};
@@ -56,7 +56,11 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
         let command = work.envelope.command.name();
         return Ok(Err(Rejection::DocumentInsufficient { document, command }));
     }
-    if let Some(field) = held(work, &current, &command.data)? {
+    let corrected = match registered::decide(work, command, &current)? {
+        Ok(corrected) => corrected,
+        Err(rejection) => return Ok(Err(rejection)),
+    };
+    if let Some(field) = held(work, &current, &corrected.rest)? {
         let field = field.to_owned();
         return Ok(Err(Rejection::HeldByLink { field }));
     }
@@ -68,7 +72,7 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectPerson) -> Decided {
     }
     let mut version = work.successor(&current);
     if !planted(SeededBug::CorrectionForgotten) {
-        version.data = command.data.clone();
+        version.data = corrected.data;
     }
     if let Err(rejection) = dated_change::place(work, &current, &mut version)? {
         return Ok(Err(rejection));
@@ -111,8 +115,7 @@ fn allowed(
         data: &current.data,
         day: work.today(),
     })?;
-    let (area, day) = (work.envelope.actor.role.area(), work.today());
-    if area.is_some_and(|area| policy::moves(work.units, &current.data, &command.data, area, day)) {
+    if registered::moves(work, &current.data, &command.data, work.today()) {
         let denial = Denial::HomeElsewhere;
         return Err(Rejection::NotAllowed { denial });
     }

@@ -66,7 +66,10 @@ pub(crate) fn of(
         ];
         findings.retain(|finding| !reviewed.contains(&finding.code));
         // An unrelated correction says nothing about the history.
-        if before.is_some_and(|it| it.data == version.data) && version.since.is_none() {
+        if before.is_some_and(|it| it.data == version.data)
+            && version.since.is_none()
+            && !matches!(&work.envelope.command, Command::CorrectPerson(it) if it.to_head.is_some())
+        {
             let of_history = [FindingCode::EventsToAssign, FindingCode::ReversalToCheck];
             findings.retain(|it| !of_history.contains(&it.code));
             // A review closes the task even if the limit is still reached.

@@ -8,4 +8,5 @@ pub(crate) mod earlier_record;
 pub(crate) mod findings;
 pub(crate) mod plausibility;
 pub(crate) mod reestablishment;
+pub(crate) mod registered;
 pub(crate) mod registration;

@@ -5,7 +5,8 @@ use banyan_domain::engine::Feature;
 use banyan_domain::person::{Reading, read};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
-    BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, View as _, ViewFault,
+    BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, Sex, View as _,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::json::{date, word};
@@ -64,6 +65,7 @@ pub(crate) struct Member {
     person: PersonId,
     relation_text: String,
     pub(crate) born: BirthDate,
+    pub(crate) sex: Sex,
     pub(crate) pin: String,
 }
 
@@ -129,6 +131,7 @@ impl Statement {
                     person: member.person,
                     relation_text: words.map_or("", |it| it.as_str()).into(),
                     born: record.data.birth_date,
+                    sex: record.data.sex,
                     pin: pin_to_wire(record.pin.as_ref()),
                 });
             }

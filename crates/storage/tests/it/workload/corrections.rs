@@ -48,6 +48,7 @@ impl Workload {
             reason: Text::new("đính chính theo giấy khai sinh").unwrap(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         };
         self.seal(
             LegalBasis::Correction,
@@ -81,6 +82,7 @@ impl Workload {
             reason: Text::new("thay đổi hộ tịch").unwrap(),
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         };
         self.seal(
             LegalBasis::CivilStatus,

@@ -51,6 +51,10 @@ impl Family<'_> {
             let field = format!("data.{}", field.info().name);
             return Ok(Err(Rejection::HeldByLink { field }));
         }
+        if self.overrules_relation()? {
+            let field = String::from(crate::person::rules::registered::RELATION);
+            return Ok(Err(Rejection::HeldByLink { field }));
+        }
         self.recheck_kinship(derived)?;
         if self.work.has(Feature::NamedPinsFollow) {
             self.restate_namers()?;

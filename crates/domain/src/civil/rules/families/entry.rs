@@ -137,6 +137,7 @@ impl Family<'_> {
                 self.unlist(other, 0);
             }
         }
+        self.enter_registered(asked)?;
         self.enter_household(&shown, asked)
     }
 

@@ -481,7 +481,7 @@ impl Family<'_> {
         Ok(is_lost)
     }
 
-    fn is_correction(&self) -> bool {
+    pub(super) fn is_correction(&self) -> bool {
         matches!(self.work.envelope.command, Command::CorrectPerson(_))
             || self.change.reverts(CommandName::CorrectPerson)
     }
@@ -607,6 +607,7 @@ impl Family<'_> {
             return Ok(());
         };
         if !before.has_residence_from_form() {
+            self.follow_street(at)?;
             return self.unite_missed(at);
         }
         let (before, event) = (before.clone(), *event);

@@ -6,11 +6,12 @@ use crate::engine::rules::work::Work;
 use crate::law::policy::{self, Action, Denial, Resource};
 use crate::mistakes::revision::EventEffect;
 use crate::mistakes::rules::annulment;
+use crate::person::rules::registered;
 use crate::registers::rules::officer;
 use crate::sharing::rules::two_officers;
 use crate::{
-    CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonVersion,
-    Rejection, Reversal, RevertEvent, RevertStep, VersionNumber,
+    CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonData,
+    PersonVersion, Rejection, Reversal, RevertEvent, RevertStep, VersionNumber,
 };
 
 /// Returns the command whose authority a reversal needs.
@@ -56,6 +57,7 @@ pub(super) fn of_office(
             Action::Submit(name),
             &resource,
         )
+        .map(drop)
     };
     let before = before.as_ref().unwrap_or(made);
     let allowed = if effect == EventEffect::Death {
@@ -84,16 +86,12 @@ pub(super) fn of_office(
         // The mistake may have taken the record out of the office's area.
         may(record(&before.data))
     } else if name == CommandName::CorrectPerson
-        && actor.role.area().is_some_and(|area| {
-            let mut restored = crate::PersonData::clone(&current.data);
-            let changed = crate::FIELDS
-                .iter()
-                .filter(|it| before.data.value(it.field) != made.data.value(it.field));
-            changed.for_each(|it| restored.copy_field(it.field, &before.data));
-            policy::moves(work.units, &current.data, &restored, area, day)
-        })
+        && registered::moves(work, &current.data, &restored(current, before, made), day)
     {
         Err(Denial::HomeElsewhere)
+    } else if let Some(&place) = registered::struck_out(made).first() {
+        let parent = work.record(made.links[place].person)?;
+        registered::may_end_parentage(work, current, &parent, day)
     } else {
         may(record(&current.data))
     };
@@ -102,6 +100,16 @@ pub(super) fn of_office(
         return Err(Rejection::NotAllowed { denial }.into());
     }
     Ok(())
+}
+
+/// Returns the current data without the changes that `made` entered.
+fn restored(current: &PersonVersion, before: &PersonVersion, made: &PersonVersion) -> PersonData {
+    let mut data = PersonData::clone(&current.data);
+    let changed = crate::FIELDS
+        .iter()
+        .filter(|it| before.data.value(it.field) != made.data.value(it.field));
+    changed.for_each(|it| data.copy_field(it.field, &before.data));
+    data
 }
 
 /// Checks the document, and the officer's relation to the event and its persons.
@@ -116,6 +124,7 @@ pub(super) fn of_officer(
     let is_enough = document == DocumentKind::CourtDecision
         || document.carries(name)
             && !annulment::declared_by_court(made)
+            && (registered::struck_out(made).is_empty() || registered::proves_parent(document))
             && (!is_death || document.annuls_death(false));
     if !is_enough {
         return Err(Rejection::DocumentInsufficient {
@@ -127,7 +136,8 @@ pub(super) fn of_officer(
     if is_death {
         two_officers::may_follow(work, &made.provenance.actor.principal)??;
     }
-    for other in event.own().skip(1) {
+    let others = event.parties.iter().skip(1);
+    for other in others.filter(|it| it.is_own || !registered::struck_out(&it.made).is_empty()) {
         let command = RevertEvent {
             whose: other.next.whose(),
             ..command.clone()

@@ -456,6 +456,7 @@ fn correction_of(
             reason,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         }))
     }))
 }

@@ -207,6 +207,7 @@ impl<C: RowContext> Classifier<'_, C> {
             reason,
             confirm,
             assumed: assumed.filter(|_| self.has_origins).collect(),
+            to_head: None,
         }))
     }
 }

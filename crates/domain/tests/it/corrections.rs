@@ -1,0 +1,96 @@
+//! Corrections of a registered street address, relation or parent, and their reversal.
+
+use banyan_domain::{FeatureLevel, HouseholdId, PersonId, Relation, RelationshipRole, View as _};
+
+use crate::story::Registry;
+
+const ACCEPTED: &str = "outcome: accepted";
+
+/// Two men, a woman, and a child whose birth names the first man. All but the second man are one
+/// household.
+fn family(level: FeatureLevel) -> Registry {
+    let mut registry = Registry::at(level);
+    for line in [
+        "RegisterPerson; name: Cao Văn Bình; sex: MALE; born: 1970-03-19",
+        "RegisterPerson; name: Lê Văn Cường; sex: MALE; born: 1980-04-20",
+        "RegisterPerson; name: Mai Thị Dung; sex: FEMALE; born: 1995-05-21",
+        "RegisterBirth; name: Cao Văn Em; sex: MALE; born: 2026-01-02; father: Cao Văn Bình #1",
+        "RegisterHousehold; pin: #1; place: 40/412/16666/Số 51; members: #3 CO_TENANT; on: 2026-03-05",
+        "JoinHousehold; pin: #4; with: #1; relation: CHILD; on: 2026-03-06",
+    ] {
+        registry.step(line, ACCEPTED);
+    }
+    registry
+}
+
+fn streets(registry: &Registry) -> [String; 3] {
+    [1, 3, 4].map(|id| {
+        let home = registry.record(id).data.permanent_residence.clone();
+        home.detail.unwrap().as_str().to_owned()
+    })
+}
+
+#[test]
+fn a_street_is_corrected_for_the_whole_household_and_is_no_move() {
+    let correction = "CorrectPerson; pin: #3; lives-at: 40/412/16666/Số 15";
+    family(FeatureLevel::RELEASE_0_4).step(correction, "HELD_BY_LINK");
+    let mut registry = family(FeatureLevel::RELEASE_0_5);
+    let residences = |registry: &Registry| [1, 3, 4].map(|id| registry.record(id).residence);
+    let registered = residences(&registry);
+    registry.step(
+        "CorrectPerson; pin: #3; lives-at: 40/412/16663/Số 15",
+        "HELD_BY_LINK",
+    );
+    registry.step(correction, ACCEPTED);
+    assert_eq!(streets(&registry), ["Số 15"; 3]);
+    assert_eq!(residences(&registry), registered);
+
+    registry.step(
+        "CorrectPerson; pin: #1; lives-at: 40/412/16666/Số 16",
+        ACCEPTED,
+    );
+    registry.step(
+        "RevertEvent; pin: #3; event: CorrectPerson",
+        "REVERT_REFUSED",
+    );
+    registry.step("RevertEvent; pin: #1; event: CorrectPerson", ACCEPTED);
+    registry.step("RevertEvent; pin: #3; event: CorrectPerson", ACCEPTED);
+    assert_eq!(streets(&registry), ["Số 51"; 3]);
+}
+
+#[test]
+fn a_relation_is_corrected_unless_the_records_contradict_it() {
+    let mut registry = family(FeatureLevel::RELEASE_0_5);
+    let relation = |registry: &Registry| {
+        let household = registry.view.household(HouseholdId(1)).unwrap().unwrap();
+        household.members[1].to_head.relation()
+    };
+    registry.step("CorrectPerson; pin: #1; relation: SIBLING", "HELD_BY_LINK");
+    registry.step("CorrectPerson; pin: #4; relation: SIBLING", "HELD_BY_LINK");
+    registry.step("CorrectPerson; pin: #3; relation: OTHER con dâu", ACCEPTED);
+    assert_eq!(relation(&registry), Relation::Other);
+    registry.step("RevertEvent; pin: #3; event: CorrectPerson", ACCEPTED);
+    assert_eq!(relation(&registry), Relation::CoTenant);
+}
+
+#[test]
+fn a_wrong_father_is_replaced_only_from_a_document_that_names_the_parents() {
+    let mut registry = family(FeatureLevel::RELEASE_0_5);
+    let is_father = |registry: &Registry, id| {
+        let links = registry.record(id).links;
+        let mut children = links.iter().filter(|it| it.tie == RelationshipRole::Child);
+        children.any(|it| it.person == PersonId(4) && it.ended.is_none())
+    };
+    let fathers = |registry: &Registry| [1, 2].map(|id| is_father(registry, id));
+    let certified = |line: &str| format!("{line}; document: BIRTH_CERTIFICATE 7");
+    let correction = "CorrectPerson; pin: #4; father: Lê Văn Cường #2";
+    registry.step(correction, "HELD_BY_LINK");
+    registry.step(&certified(correction), ACCEPTED);
+    assert_eq!(fathers(&registry), [false, true]);
+
+    let reversal = "RevertEvent; pin: #4; event: CorrectPerson";
+    let by_form = format!("{reversal}; document: UPDATE_FORM 8");
+    registry.step(&by_form, "DOCUMENT_INSUFFICIENT");
+    registry.step(&certified(reversal), ACCEPTED);
+    assert_eq!(fathers(&registry), [true, false]);
+}
