@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use banyan_domain::cards::{CardStep, CardView as _};
 use banyan_domain::indexes::document_key;
-use banyan_domain::{
+use banyan_domain::{MadeStay, ShortStay,
     Accepted, CalendarDate, Command, Envelope, IdempotencyKey, Link, NodeId, PersonVersion,
     Position, Residence, RevertStep, TemporaryStay, View as _, ViewFault, VoidStep,
 };
@@ -149,6 +149,19 @@ pub fn check(nation: &Nation, acknowledged: &[Acknowledged]) {
     }
 }
 
+/// Whether exactly the guests without a PIN are stored as having no record.
+fn has_visitors(view: &impl View, command: &Command, made: &MadeStay) -> Result<bool, ViewFault> {
+    let Command::NotifyStay(told) = command else {
+        return Ok(true);
+    };
+    for (guest, stay) in told.guests.iter().zip(made.stays()) {
+        if view.short_stay(ShortStay::NO_RECORD, stay)?.is_some() != guest.pin().is_none() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 fn check_kept(
     observer: &Observer,
     image: &Image,
@@ -181,14 +194,7 @@ fn check_kept(
                     }
                     _ => kept.version >= made.version,
                 });
-                let mut visitors_kept = true;
-                if let Command::NotifyStay(told) = &envelope.command {
-                    for (guest, stay) in told.guests.iter().zip(made.stays()) {
-                        let visitor = view.short_stay(banyan_domain::ShortStay::NO_RECORD, stay)?;
-                        visitors_kept &= visitor.is_some() == guest.pin().is_none();
-                    }
-                }
-                if !kept || !visitors_kept {
+                if !kept || !has_visitors(&view, &envelope.command, made)? {
                     let what = format!("short stay {} is not there, or another one", made.stay);
                     observer.violated(Invariant::AcknowledgedIsKept, what);
                 }

@@ -127,7 +127,7 @@ impl Api {
         };
         let serving =
             admitted.respond(serve, |(_, bytes): &(StatusCode, Vec<u8>)| bytes.capacity());
-        let (result, permits) = serving.await;
+        let (result, permits) = Box::pin(serving).await;
         let (status, bytes) = result?;
         Ok((status, json(carrying(bytes, permits))).into_response())
     }

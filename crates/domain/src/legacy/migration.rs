@@ -495,6 +495,7 @@ fn envelope(
             reason: Reason::new(reason).map_err(unreadable)?,
             confirm: Vec::new(),
             assumed: Vec::new(),
+            to_head: None,
         })),
     })
 }
