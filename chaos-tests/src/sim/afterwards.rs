@@ -4,9 +4,10 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use banyan_domain::cards::{CardStep, CardView as _};
 use banyan_domain::indexes::document_key;
-use banyan_domain::{MadeStay, ShortStay,
-    Accepted, CalendarDate, Command, Envelope, IdempotencyKey, Link, NodeId, PersonVersion,
-    Position, Residence, RevertStep, TemporaryStay, View as _, ViewFault, VoidStep,
+use banyan_domain::{
+    Accepted, CalendarDate, Command, Envelope, IdempotencyKey, Link, MadeStay, NodeId,
+    PersonVersion, Position, Residence, RevertStep, ShortStay, TemporaryStay, View, ViewFault,
+    VoidStep,
 };
 use banyan_storage::{Invariant as Stored, Violation};
 use openraft_rt::AsyncRuntime as _;

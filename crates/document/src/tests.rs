@@ -202,9 +202,9 @@ fn members_form_a_table_that_has_the_only_copy_of_the_heads_pin() {
             ["3", "Lê Gấm", "16/05/2000", "", "Con dâu"],
         ]
     );
-    assert!(crate::words::lines(&facts).is_empty());
+    assert!(words::lines(&facts).is_empty());
     // A document of an earlier release has no members' PINs.
-    assert_eq!(crate::words::lines(&facts[..2]).len(), 1);
+    assert_eq!(words::lines(&facts[..2]).len(), 1);
     let headless = English.members(&facts[3..]).unwrap();
     assert_eq!(headless.heads[4], "Relation to the former head");
 }

@@ -38,7 +38,13 @@ pub(crate) fn residence() -> BoxedStrategy<Residence> {
 
 pub(crate) fn short_stay() -> BoxedStrategy<ShortStay> {
     let days = (date(), date(), any::<bool>(), any::<bool>());
-    (place(), days, version(), of(guests::passport()), of(super::host()))
+    (
+        place(),
+        days,
+        version(),
+        of(guests::passport()),
+        of(super::host()),
+    )
         .prop_map(
             |(place, (from, until, late, withdrawn), version, passport, host)| ShortStay {
                 passport,

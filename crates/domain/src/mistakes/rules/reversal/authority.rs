@@ -104,7 +104,7 @@ pub(super) fn of_office(
         Some(term) if has_terms && name == CommandName::EndStay => {
             let data = &with_only(&current.data, term);
             let (action, resource) = (Action::Submit(name), Resource::Record { data, day });
-            policy::decide_with(work.features, work.units, actor, action, &resource)
+            policy::decide_with(work.features, work.units, actor, action, &resource).map(drop)
         }
         _ => allowed,
     };
