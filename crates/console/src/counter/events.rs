@@ -31,19 +31,7 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     if input.is_new() && input.checked("person") && matches!(job.builder, Builder::Typed(_)) {
         Box::pin(suggest_from_record(&page, job, &mut input)).await?;
     }
-    let mut offered = Vec::new();
-    match name {
-        Name::JoinHousehold if input.checked("birth") && !input.checked("pin") => {
-            Box::pin(newborn::identify(&page, &mut input)).await?;
-        }
-        Name::RegisterStay | Name::DeclareAbsence
-            if input.is_new() && !is_correction || input.get("step") == tenants::RENEW =>
-        {
-            Box::pin(residence::suggest_renewal(&page, name, &mut input)).await;
-        }
-        Name::EndStay => offered = Box::pin(tenants::offer_ending(&page, &mut input)).await,
-        _ => {}
-    }
+    let offered = Box::pin(suggest_residence(&page, name, is_correction, &mut input)).await?;
     input.suggest("document.kind", job.document.code());
     Box::pin(relatives::look_up(
         &page,
@@ -103,6 +91,28 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         return Ok(ui::redirect(&moves::path(accepted.version)));
     }
     Ok(Box::pin(saved(&page, &input, &title, &accepted)).await)
+}
+
+/// Fills in a form about a residence, and returns the further fields that the record calls for.
+async fn suggest_residence(
+    page: &Page,
+    name: Name,
+    is_correction: bool,
+    input: &mut Input,
+) -> Result<Vec<Field>, Failure> {
+    match name {
+        Name::JoinHousehold if input.checked("birth") && !input.checked("pin") => {
+            Box::pin(newborn::identify(page, input)).await?;
+        }
+        Name::RegisterStay | Name::DeclareAbsence
+            if input.is_new() && !is_correction || input.get("step") == tenants::RENEW =>
+        {
+            Box::pin(residence::suggest_renewal(page, name, input)).await;
+        }
+        Name::EndStay => return Ok(Box::pin(tenants::offer_ending(page, input)).await),
+        _ => {}
+    }
+    Ok(Vec::new())
 }
 
 /// Fills in a form that was opened from a record.

@@ -85,6 +85,8 @@ enum Rules {
     UpgradedAndAmended,
     /// Like `Amended`, under the rules of release 0.4.0.
     AmendedAtLevel4,
+    /// Like `Amended`, with many temporary residences.
+    Tenants,
 }
 
 impl Rules {
@@ -176,6 +178,7 @@ impl History {
 
     fn random(rules: Rules, seed: u64) -> Self {
         let mut events = Events::new(seed);
+        events.has_tenants = rules == Rules::Tenants;
         let mut history = Self::replay(rules, events.import());
         history.is_replay = false;
         for step in 0..STEPS {
@@ -424,8 +427,18 @@ fn mixed_rules(seed: u64) -> Rules {
 
 #[test]
 fn random_histories_break_no_law() {
-    let (first, count) = (setting("LIVES_FROM", 0), setting("LIVES", 30));
-    let failures = failures(first..first + count, any_rules);
+    assert_lawful(setting("LIVES", 30), any_rules);
+}
+
+#[test]
+fn random_histories_of_tenants_break_no_law() {
+    assert_lawful(setting("LIVES", 50_u64).div_ceil(5), |_| Rules::Tenants);
+}
+
+/// Prints a shrunk history for each law that is broken.
+fn assert_lawful(count: u64, rules: fn(u64) -> Rules) {
+    let first = setting("LIVES_FROM", 0);
+    let failures = failures(first..first + count, rules);
     let wanted = setting("LIVES_LAW", String::new());
     let mut summary = String::new();
     for (law, histories) in &failures {

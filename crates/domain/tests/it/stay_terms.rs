@@ -77,7 +77,10 @@ fn a_stay_cuts_short_what_it_overlaps_and_the_terms_are_bounded() {
         "2027-04-01 2027-06-30",
     ];
     assert_eq!(terms(&registry, 1), expected);
-    registry.step(&stay("2026-08-01", "2026-10-01"), "a newer residence");
+    registry.step(
+        &stay("2026-08-01", "2026-10-01"),
+        "it began after that date",
+    );
     for (year, outcome) in [(2028, OK), (2029, OK), (2030, OK), (2031, "at most 6")] {
         let (from, until) = (format!("{year}-01-01"), format!("{year}-06-01"));
         registry.step(&stay(&from, &until), outcome);

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use banyan_domain::statistics::{Cell, Movement, Period, RowKey, Scope};
 use banyan_domain::{
     CalendarDate, Command, Locality, MemoryView, PersonId, PersonVersion, Place, Sex, Timestamp,
-    View as _, WardCode, differing, true_on,
+    View as _, WardCode, true_on,
 };
 
 use super::Verdict;
-use super::town::{BIRTHPLACE, Town, WARDS, is_dead};
+use super::town::{BIRTHPLACE, Town, WARDS, differing_today, is_dead};
 use crate::words::place;
 
 /// Histories play in this year.
@@ -122,7 +122,7 @@ impl Counts {
             past.homes.clear();
             if person.death.is_none() {
                 let truth = true_on(&past.versions, today).unwrap();
-                let fields = Vec::from_iter(differing(&truth.data, &person.data));
+                let fields = differing_today(view, &truth.data, person, today);
                 verdict.subject(format!("person {}: {fields:?}", person.person));
                 verdict.law(
                     "what is true today is the current record",

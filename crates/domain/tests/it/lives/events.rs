@@ -47,8 +47,6 @@ const WEIGHTS: &[(usize, &[CommandName])] = &[
             ApplyForCard,
             RequestMove,
             ConfirmMove,
-            RegisterStay,
-            EndStay,
         ],
     ),
     (
@@ -66,7 +64,9 @@ const WEIGHTS: &[(usize, &[CommandName])] = &[
     (
         1,
         &[
+            RegisterStay,
             DeclareAbsence,
+            EndStay,
             EndAbsence,
             NotifyStay,
             AmendStay,
@@ -211,6 +211,8 @@ pub(crate) struct Events {
     forms: Vec<Form>,
     /// The registrations that have yet to arrive.
     late: Vec<String>,
+    /// Also draws later stays, renewals and families' stays. Off, each seed keeps its events.
+    pub(super) has_tenants: bool,
 }
 
 impl Events {
@@ -222,6 +224,7 @@ impl Events {
             days: 60,
             forms: Vec::new(),
             late: Vec::new(),
+            has_tenants: false,
         };
         for number in 1001..=1003 {
             events.family(number);
@@ -391,7 +394,11 @@ impl Events {
             let groups = WEIGHTS
                 .iter()
                 .flat_map(|(weight, names)| names.repeat(*weight));
-            let name = self.pick(groups).unwrap();
+            let name = match self.has_tenants && self.one_in(4) {
+                true => self.pick([RegisterStay, RegisterStay, RequestMove, EndStay]),
+                false => self.pick(groups),
+            };
+            let name = name.unwrap();
             if let Some(lines) = self.command(name, town, view) {
                 return Step {
                     blocks: lines.lines().map(|it| self.block(it)).collect(),
@@ -745,13 +752,13 @@ impl Events {
         let words = match name {
             RegisterHousehold => format!("on: {date}; place: {place}{listed}{number}"),
             ChangeHead => format!("on: {date}{listed}{number}"),
-            RegisterStay => self.stay(person, &place, date)?,
-            RequestMove if self.one_in(3) => {
+            RegisterStay if self.has_tenants => self.stay(person, &place, date)?,
+            RequestMove if self.has_tenants && self.one_in(2) => {
                 let stay = self.stay(person, &place, date)?.replace("from:", "on:");
                 let all = format!("{whose} HEAD, {members}");
                 format!("{stay}; members: {}", all.trim_end_matches(", "))
             }
-            EndStay => self.end_of_stay(person, town)?,
+            EndStay if self.has_tenants => self.end_of_stay(person, town)?,
             RequestMove => {
                 let (ward, all) = (place.split('/').nth(2)?, format!("{whose} HEAD, {members}"));
                 format!(
@@ -772,7 +779,7 @@ impl Events {
                 "on: {date}; how: {}",
                 self.pick(["SETTLED_ABROAD", "LEASE_OVER"])?
             ),
-            DeclareAbsence => format!(
+            RegisterStay | DeclareAbsence => format!(
                 "place: {place}; from: {date}; until: {}",
                 date.months_later(20)
             ),

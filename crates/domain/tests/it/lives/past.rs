@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use banyan_domain::RelationshipRole::{Parent, Spouse};
 use banyan_domain::person::Past;
-use banyan_domain::{CalendarDate, MemoryView, Relation, Timestamp, differing};
+use banyan_domain::{CalendarDate, MemoryView, Relation, Timestamp};
 
 use super::Verdict;
-use super::town::{Town, kin, links};
+use super::town::{Town, differing_today, kin, links};
 
 pub(super) fn check(
     view: &MemoryView,
@@ -31,7 +31,7 @@ pub(super) fn check(
         let (data, now) = (&then.data, town.record(id));
         verdict.law(
             "today's family is the current one",
-            !is_today || differing(data, &now.data).count() == 0,
+            !is_today || differing_today(view, data, now, day).is_empty(),
         );
         verdict.law(
             "a past record names its spouse",

@@ -5,8 +5,9 @@ use std::rc::Rc;
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardView as _};
 use banyan_domain::{
-    DeathKind, FeatureLevel, HouseholdId, HouseholdVersion, Link, MemoryView, PersonId,
-    PersonVersion, Pin, Place, RelationshipRole, Task, TaskKind, View as _, WardCode,
+    CalendarDate, DeathKind, FeatureLevel, HouseholdId, HouseholdVersion, Link, MemoryView,
+    PersonData, PersonId, PersonVersion, Pin, Place, RelationshipRole, Task, TaskKind,
+    TemporaryStay, View as _, WardCode, differing,
 };
 
 /// The wards in which people live. A reform merges the second into the first.
@@ -145,4 +146,31 @@ pub(crate) fn links(of: &PersonVersion, tie: RelationshipRole) -> impl Iterator<
 /// The persons with whom a link of one kind holds.
 pub(crate) fn kin(of: &PersonVersion, tie: RelationshipRole) -> impl Iterator<Item = PersonId> {
     links(of, tie).filter(|it| it.holds()).map(|it| it.person)
+}
+
+/// The fields in which what was true `today` differs from the record. A stay counts only while it
+/// is in force, and an entry for a later day may already have changed its last day and its host.
+pub(crate) fn differing_today(
+    view: &MemoryView,
+    truth: &PersonData,
+    record: &PersonVersion,
+    today: CalendarDate,
+) -> Vec<&'static str> {
+    let mut data = PersonData::clone(&record.data);
+    for stay in [&mut data.temporary_residence, &mut data.temporary_absence] {
+        *stay = stay
+            .as_ref()
+            .and_then(|it| it.on(today))
+            .map(TemporaryStay::alone);
+    }
+    let start = |data: &PersonData| {
+        let stay = data.temporary_residence.as_ref();
+        stay.map(|it| (it.place().clone(), it.from()))
+    };
+    let mut versions = record.all_records().flat_map(|it| view.history(it));
+    if versions.any(|it| it.since > Some(today)) && start(&data) == start(truth) {
+        data.temporary_residence
+            .clone_from(&truth.temporary_residence);
+    }
+    differing(truth, &data).collect()
 }

@@ -30,9 +30,11 @@ pub(super) fn origin(view: &MemoryView, event: &PersonVersion) -> u64 {
         .versions()
         .filter(|it| it.provenance.command == CommandName::PartRecords);
     let partings = BTreeSet::from_iter(partings.map(index));
+    // A parting enters a move request again as a registration.
     let entries = view.versions().filter(|it| {
-        (it.provenance.command, &it.provenance.document)
-            == (event.provenance.command, &event.provenance.document)
+        let commands = [it, event].map(|it| it.provenance.command);
+        it.provenance.document == event.provenance.document
+            && (commands[0] == commands[1] || commands.iter().all(|it| it.is_of_residence()))
     });
     let indexes = entries.map(index);
     let earlier = indexes.filter(|it| *it <= index(event) && !partings.contains(it));
