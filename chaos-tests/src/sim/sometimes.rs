@@ -58,6 +58,7 @@ pub const STATES: &[&str] = &[
     "a second record was reported",
     "a session read was answered",
     "a settled write was sent again",
+    "a shared stay was ended",
     "a snapshot was installed",
     "a snapshot was installed while items waited",
     "a snapshot was received",

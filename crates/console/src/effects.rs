@@ -35,6 +35,7 @@ pub(crate) struct Review {
     candidates: Vec<v1::PersonVersion>,
     siblings: Siblings,
     late: bool,
+    certificate_used: bool,
     waiting: Vec<v1::WaitingGrant>,
     digest: String,
 }
@@ -68,6 +69,7 @@ impl Review {
             description,
             findings: other_findings(accepted),
             late: accepted.late,
+            certificate_used: effects.is_some_and(|it| it.certificate_used),
             waiting: accepted.waiting.clone(),
             digest: digest(command, accepted, &candidates),
             candidates,
@@ -93,6 +95,7 @@ impl Review {
                 }
                 (person::findings(page, &self.findings))
                 @if self.late { p.notice.warn { (page.t("job.late")) } }
+                @if self.certificate_used { p.notice.warn { (page.t("effects.certificate_used")) } }
                 (crate::admin::waiting::notice(page, &self.waiting))
                 @if let Some(family) = &self.family { (family.render(page)) }
                 (self.description.render(page))
@@ -299,6 +302,7 @@ fn digest(
             ]));
         }
         add(effects.records.iter().map(|it| it.move_lapses).collect());
+        add(effects.certificate_used.into());
         for it in &effects.households {
             add(serde_json::json!([
                 it.household_id,

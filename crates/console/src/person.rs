@@ -32,6 +32,7 @@ pub(crate) async fn read_all(
             pins: pins.to_vec(),
             purpose: page.purpose(),
             consistency: None,
+            inferred: false,
         };
         let answers = page
             .call(AsRelatives(request))

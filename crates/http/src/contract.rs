@@ -96,7 +96,11 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     ("Data", "blood_group", "BloodGroup"),
     ("Death", "kind", "DeathKind"),
     ("Document", "kind", "DocumentKind"),
-    ("Household Member StatedMember", "relation", "Relation"),
+    (
+        "Household Member RelationToHead StatedMember",
+        "relation",
+        "Relation",
+    ),
     ("Link", "tie", "Tie"),
     ("Person", "marriage_ended", "LinkEnding"),
     ("LinkEnd", "how", "LinkEnding"),

@@ -7,7 +7,7 @@ use banyan_wire::json::biometrics::{MatchingStatus, ReviewPage};
 use banyan_wire::json::imports::ImportSummary;
 use banyan_wire::json::moves::MovePage;
 use banyan_wire::json::outbox::{OutboxItem, OutboxPage, Queued};
-use banyan_wire::json::residence::{Residence, ShortStay, Stay, Task};
+use banyan_wire::json::residence::{CorrectedRelation, Residence, ShortStay, Stay, Task};
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
 use banyan_wire::json::{
@@ -174,6 +174,7 @@ shapes! {
     }
     GetHistoryResponse => History {
         versions: Vec<Person> = each(&it.versions, Person::of),
+        relations: Vec<CorrectedRelation> = each(&it.relations, CorrectedRelation::of),
         more: bool = it.more,
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }

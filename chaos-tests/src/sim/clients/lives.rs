@@ -107,7 +107,7 @@ impl Client {
                 commands::stay(one, seed, index, false),
                 "a stay was registered",
             ),
-            4 if index.is_multiple_of(2) && self.has_guest_lists() => (
+            4 if index.is_multiple_of(2) && self.has(Feature::GuestLists) => (
                 commands::visit_with_foreigner(one, seed, index),
                 "an office was told of a short stay",
             ),
@@ -115,6 +115,17 @@ impl Client {
                 commands::visit(one, seed, index),
                 "an office was told of a short stay",
             ),
+            _ if index.is_multiple_of(2) && self.has(Feature::StayTerms) => {
+                for tenant in [one, other] {
+                    let stay = commands::stay(tenant, seed, self.next_index(), false);
+                    self.write_one(&stay).await;
+                }
+                let mut command = commands::stay(one, seed, index, true);
+                if let Some(Kind::EndStay(end)) = &mut command.kind {
+                    end.others.push(other.pin.clone());
+                }
+                (command, "a shared stay was ended")
+            }
             _ => (commands::stay(one, seed, index, true), "a stay was ended"),
         };
         let outcome = self.write_one(&command).await;
@@ -123,10 +134,10 @@ impl Client {
         }
     }
 
-    fn has_guest_lists(&self) -> bool {
+    fn has(&self, feature: Feature) -> bool {
         self.nation.living().into_iter().any(|node| {
             let features = node.machine.state().view().features().unwrap_or_default();
-            Feature::GuestLists.is_on(features)
+            feature.is_on(features)
         })
     }
 

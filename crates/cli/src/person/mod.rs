@@ -27,7 +27,7 @@ use crate::shell::output::put;
 use crate::shell::read::{Past, Read, ReadHere, not_found};
 use crate::shell::session::{Session, Usual};
 use crate::units::names::Named;
-use banyan_wire::json::residence::Stay;
+use banyan_wire::json::residence::{CorrectedRelation, Stay};
 use banyan_wire::json::{AsOf, Person};
 
 #[derive(Debug, Subcommand)]
@@ -162,6 +162,8 @@ pub(super) struct Compared {
 pub(super) struct Versions {
     /// Oldest first. All are fetched, and `as_of` is from the last page.
     versions: Vec<Person>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    relations: Vec<CorrectedRelation>,
     as_of: Option<AsOf>,
 }
 
@@ -245,6 +247,7 @@ async fn get_many(global: &Global, read: Read, pins: Vec<String>) -> Result<Exit
         pins,
         consistency: Some(read.consistency()?),
         purpose: read.here.purpose,
+        inferred: global.output().json,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let read = session
@@ -315,12 +318,13 @@ async fn history(global: &Global, arguments: History) -> Result<Exit, Failure> {
     }
     let shape = Versions {
         versions: answer.versions.iter().map(Person::of).collect(),
+        relations: answer.relations.iter().map(CorrectedRelation::of).collect(),
         as_of: answer.as_of.as_ref().map(AsOf::of),
     };
     global.output().answer(&shape, || {
         format!(
             "{}\n\n{}",
-            record::history(&answer.versions),
+            record::history(&answer),
             as_of::sentence(answer.as_of.as_ref())
         )
     });
@@ -386,6 +390,7 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         .to_owned(),
         import_id: arguments.import.unwrap_or_default(),
         page_size: arguments.page_size,
+        inferred: global.output().json,
         consistency: Some(arguments.read.freshness.consistency(false)?),
         purpose: arguments.read.purpose,
         ..arguments.stays.request()?

@@ -198,6 +198,8 @@ fn written(source: &v1::Provenance) -> v1::Date {
 
 fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = (&'static str, v1::Place)> {
     let mut data = person.data.clone().unwrap_or_default();
+    let earlier = data.temporary_residence.iter().flat_map(|it| &it.earlier);
+    let earlier = Vec::from_iter(earlier.map(|term| ("earlier_stay", term.place.clone())));
     let places = FIELDS
         .iter()
         .map(move |info| match slot(&mut data, info.field) {
@@ -209,6 +211,7 @@ fn places_of(person: &v1::PersonVersion) -> impl Iterator<Item = (&'static str, 
     let fields = FIELDS.iter().map(|it| it.name).chain(["death"]);
     fields
         .zip(places.chain(death))
+        .chain(earlier)
         .chain([("current_address", person.known_address().cloned())])
         .filter_map(|(field, place)| Some((field, place?)))
 }
@@ -236,8 +239,11 @@ fn field_rows(rows: &mut Rows<'_>, mut data: v1::PersonData, marriage_ended: v1:
                 } else {
                     "  from, until"
                 };
-                rows.place(title, stay.place.as_ref());
-                rows.row(period, &term(stay));
+                for stay in stay.earlier.iter().chain([&*stay]) {
+                    rows.place(title, stay.place.as_ref());
+                    rows.row(period, &term(stay));
+                    rows.row("  host", stay.host.as_ref().map_or("", |host| &host.name));
+                }
             }
             Slot::Relative(relative) => rows.related(title, relative.as_ref()),
             Slot::Household(Some(household)) => household_rows(rows, household),
@@ -340,7 +346,8 @@ pub(crate) fn list_with(
 }
 
 /// Versions of one record, one line each.
-pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
+pub(crate) fn history(history: &v1::GetHistoryResponse) -> String {
+    let versions = &history.versions;
     let mut table = table([
         "version",
         "when (Viet Nam)",
@@ -365,7 +372,7 @@ pub(crate) fn history(versions: &[v1::PersonVersion]) -> String {
         table.add_row([
             version.version.to_string(),
             when(&provenance),
-            provenance.command + &revision::remarks(version),
+            provenance.command + &revision::remarks(version, &history.relations),
             provenance.principal,
             provenance.office,
             document.unwrap_or_default(),

@@ -293,6 +293,7 @@ fn describe(request: &v1::Move, units: &Named) -> String {
         ("request", Some(format!("{}: {}", it.number, it.state))),
         ("to", request.place.as_ref().map(|it| units.describe(it))),
         ("household of", it.other_pin),
+        ("household number", it.household_number),
         ("from", it.date),
         ("until", it.until),
         ("host", host.map(|host| host.name.clone())),

@@ -220,6 +220,8 @@ features! {
     CurrentAddress: RELEASE_0_5, Enabled;
     /// One notice covers several guests, including those who have only a passport.
     GuestLists: RELEASE_0_5, Enabled;
+    /// Deaths and marriages are indexed by their certificates, so that a dry run can warn.
+    CitedCertificates: RELEASE_0_5, Migration;
     /// An office corrects a registered street address or relation without a move.
     ResidenceCorrections: RELEASE_0_5, Enabled;
 }

@@ -4,6 +4,7 @@
 //! these functions, so their results are part of the storage format.
 
 pub(crate) mod book;
+mod certificates;
 pub(crate) mod name_forms;
 mod numbers;
 mod quality;
@@ -15,6 +16,7 @@ pub(crate) mod streets;
 mod term;
 
 pub use book::{book_year, document_key};
+pub use certificates::certificate_term;
 pub use name_forms::NameForm;
 pub(crate) use numbers::Numbers;
 pub use numbers::number_terms;

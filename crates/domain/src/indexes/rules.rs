@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
-use crate::indexes::{QualityCounts, Term, number_terms, registered_term};
+use crate::indexes::{QualityCounts, Term, certificate_term, number_terms, registered_term};
 use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -158,6 +158,11 @@ impl<'a> Indexer<'a> {
     ) -> Result<(), ViewFault> {
         let new = registered_term(after).filter(|it| before.and_then(registered_term) != Some(*it));
         new.map_or(Ok(()), |term| self.add_term(term, after.person))
+    }
+
+    /// Adds the [`certificate_term`] of a version.
+    pub(crate) fn add_certificate(&mut self, version: &PersonVersion) -> Result<(), ViewFault> {
+        certificate_term(version).map_or(Ok(()), |term| self.add_term(term, version.person))
     }
 
     pub(crate) fn finish(self) -> impl Iterator<Item = Mutation> {

@@ -9,6 +9,7 @@ pub(crate) mod state;
 pub(crate) mod void;
 
 pub use revision::{Amendment, EventEffect, Revision, Standing, UpdateMark};
+pub use state::certificates::cites_used_certificate;
 pub use state::moves::is_move_taken_back;
 pub use state::update::{UpdateEntry, update_entries};
 pub use state::void_request::{has_request_outside_undo, requesting_version};

@@ -43,6 +43,7 @@ pub(super) async fn now(offices: &Offices, village: &Village, node: &str) -> Res
                 forward: false,
             }),
             purpose: "audit".to_owned(),
+            inferred: false,
         };
         let answers = again(async || {
             let request = request.clone();

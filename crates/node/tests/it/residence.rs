@@ -11,12 +11,12 @@ use super::cluster::TestCluster;
 use super::many::{accepted_pins, access_records};
 use super::people::{self, HA_NOI, NGHE_AN, date, place};
 
-fn residence(number: u64, kind: Kind) -> Command {
+pub(crate) fn residence(number: u64, kind: Kind) -> Command {
     let document = (DocumentKind::ResidenceForm, format!("CT01-{number}"));
     people::undated("CA-40", LegalBasis::Residence, document, kind)
 }
 
-fn household(head: &str, other: &str) -> Kind {
+pub(crate) fn household(head: &str, other: &str) -> Kind {
     Kind::RegisterHousehold(Box::new(RegisterHousehold {
         pin: head.to_owned(),
         number: String::new(),

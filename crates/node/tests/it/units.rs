@@ -12,7 +12,7 @@ use super::cluster::TestCluster;
 use super::many::accepted_pins;
 use super::people::{self, HA_NOI, NGHE_AN};
 
-fn reform(change: UnitChange) -> Command {
+pub(crate) fn reform(change: UnitChange) -> Command {
     let reform = ReformUnits {
         since: Some(people::date(2025, 7, 1)),
         units: vec![change],

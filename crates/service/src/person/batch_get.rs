@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::law::policy::Action;
+use banyan_domain::law::policy::{Action, Fields};
 use banyan_domain::values::Fault;
 use banyan_domain::values::limits::GET_PERSONS_MAX;
 use banyan_domain::{Actor, CalendarDate, PersonId, Pin};
@@ -10,7 +10,7 @@ use banyan_wire::v1::{
     ErrorDetail, GetPersonsRequest, GetPersonsResponse, PersonAnswer, PersonVersion,
 };
 
-use crate::person::reading::for_office;
+use crate::person::reading::{add_inferred, for_office};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{ResponseBudget, judge_look_up};
@@ -40,7 +40,9 @@ pub(crate) async fn get_persons(
         .await?;
     let actor = context.actor().clone();
     let today = service.reading_day(&reading);
-    let look_up = move || Found::by(&pins, &reading, &actor, today).map(|found| (found, reading));
+    let inferred = request.inferred;
+    let look_up =
+        move || Found::by(&pins, inferred, &reading, &actor, today).map(|found| (found, reading));
     let (found, reading) = service.read_apart(context, look_up).await?;
     let shown = found.answers.iter().flat_map(|it| &it.person);
     let mut access = Access::new("GetPersons", purpose, found.persons).showing(shown);
@@ -58,6 +60,7 @@ impl Found {
     /// Looks the numbers up in order, until the answer is full.
     fn by(
         pins: &[Pin],
+        inferred: bool,
         reading: &ReadSnapshot,
         actor: &Actor,
         today: CalendarDate,
@@ -70,7 +73,13 @@ impl Found {
                 let id = person.as_ref().map(|person| person.person);
                 let shown = person.map(|person| {
                     let fields = judge_look_up(reading, actor, Action::ReadPerson, &person)?;
-                    reading.read(|view| for_office(view, &person, fields, today))
+                    reading.read(|view| {
+                        let mut shown = for_office(view, &person, fields, today)?;
+                        if inferred && fields == Fields::All {
+                            add_inferred(view, &person, today, &mut shown)?;
+                        }
+                        Ok(shown)
+                    })
                 });
                 match shown.transpose() {
                     Ok(person) => found.more = !found.take(&mut room, person, id),

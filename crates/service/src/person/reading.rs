@@ -61,6 +61,18 @@ pub(crate) fn current_to_wire(
     Ok(Box::new(place_to_wire(&place).unwrap_or_default()))
 }
 
+/// Adds what a request's `inferred` asks for, to a record of which nothing is withheld.
+pub(super) fn add_inferred(
+    view: &ReadView,
+    stored: &PersonVersion,
+    day: CalendarDate,
+    shown: &mut v1::PersonVersion,
+) -> Result<(), ViewFault> {
+    shown.inferred = inferred_fields(view, stored)?;
+    shown.current_address = Some(current_to_wire(view, stored, day)?);
+    Ok(())
+}
+
 fn to_wire(record: &PersonVersion, marriage_end: Option<LinkEnd>) -> v1::PersonVersion {
     v1::PersonVersion {
         marriage_ended: marriage_end.map_or(0, |it| it.how.code()),

@@ -25,7 +25,7 @@ use super::scope::{Scope, Stand};
 use super::selection::{Selection, missing_items};
 use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::cluster::upgrade::check_enabled;
-use crate::person::reading::{current_to_wire, for_office, inferred_fields};
+use crate::person::reading::{add_inferred, for_office};
 use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{ResponseBudget, denied};
@@ -390,15 +390,11 @@ impl Page {
                                 Err(it) => fault = Some(it),
                             }
                         }
-                        if scan.inferred && fields == Fields::All {
-                            match inferred_fields(view, &person) {
-                                Ok(names) => shown.inferred = names,
-                                Err(it) => fault = Some(it),
-                            }
-                            match current_to_wire(view, &person, scan.today) {
-                                Ok(place) => shown.current_address = Some(place),
-                                Err(it) => fault = Some(it),
-                            }
+                        if scan.inferred
+                            && fields == Fields::All
+                            && let Err(it) = add_inferred(view, &person, scan.today, &mut shown)
+                        {
+                            fault = Some(it);
                         }
                         page.more = !page.has_room(stand, scan.page_size) || !room.takes(&shown);
                         if !page.more {

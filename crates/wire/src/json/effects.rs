@@ -17,6 +17,9 @@ pub struct Effects {
     /// The amended or withdrawn stay of a guest who has no record.
     #[serde(skip_serializing_if = "Option::is_none")]
     visitor: Option<ShortStay>,
+    /// Another death or marriage cites the same certificate of this office and year.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    certificate_used: bool,
     /// `records` was truncated.
     more: bool,
 }
@@ -108,6 +111,7 @@ impl Effects {
             households: effects.households.iter().map(household).collect(),
             cards: effects.cards.iter().map(card).collect(),
             visitor: effects.visitor.as_deref().map(ShortStay::of),
+            certificate_used: effects.certificate_used,
             more: effects.more,
         }
     }

@@ -25,6 +25,9 @@ pub struct Move {
     place: Option<Place>,
     /// A member of the household to join.
     pub other_pin: Option<String>,
+    /// The number that was requested for a new household.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub household_number: Option<String>,
     pub date: Option<String>,
     /// The last day of a temporary residence.
     pub until: Option<String>,
@@ -103,6 +106,7 @@ impl Move {
                 .collect(),
             place: it.place.as_ref().map(Place::of),
             other_pin: given(request.other_pin),
+            household_number: given(request.number),
             date: request.date.as_ref().map(date),
             until: request.until.as_ref().map(date),
             host: request.host.as_ref().map(Host::of),

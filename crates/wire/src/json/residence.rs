@@ -213,6 +213,37 @@ impl ShortStay {
     }
 }
 
+/// A correction of a member's relation to the head, which the version's data does not show.
+#[derive(Serialize, JsonSchema)]
+pub struct CorrectedRelation {
+    version: u32,
+    before: Option<RelationToHead>,
+    after: Option<RelationToHead>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RelationToHead {
+    relation: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    relation_text: String,
+}
+
+impl CorrectedRelation {
+    /// Converts an entry of a history.
+    #[must_use]
+    pub fn of(corrected: &v1::CorrectedRelation) -> Self {
+        let relation = |member: &v1::NamedMember| RelationToHead {
+            relation: word(member.relation().as_str_name(), "RELATION_"),
+            relation_text: member.relation_text.clone(),
+        };
+        Self {
+            version: corrected.version,
+            before: corrected.before.as_ref().map(relation),
+            after: corrected.after.as_ref().map(relation),
+        }
+    }
+}
+
 impl Together {
     fn of(household: &v1::HouseholdNow) -> Self {
         let members = household.members.iter().map(|member| Member {

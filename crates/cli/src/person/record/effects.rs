@@ -37,6 +37,10 @@ pub(crate) fn text(accepted: &v1::Accepted, units: &Named) -> String {
             card.card, card.pin
         );
     }
+    if effects.certificate_used {
+        text += "\n\nWarning: another entry of this office and year cites the same certificate \
+                 number. Check the number against the paper.";
+    }
     text
 }
 

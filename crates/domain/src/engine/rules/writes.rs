@@ -234,6 +234,9 @@ impl Writes {
             if Feature::HouseholdNumbers.indexes(work.features, after.person) {
                 indexer.add_registered(before, after)?;
             }
+            if Feature::CitedCertificates.indexes(work.features, after.person) {
+                indexer.add_certificate(after)?;
+            }
             indexer.add_update(after)?;
         }
         mutations.extend(indexer.finish());

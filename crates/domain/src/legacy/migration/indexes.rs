@@ -52,6 +52,7 @@ pub(super) fn add_numbers(
         for (at, version) in versions.iter().enumerate() {
             indexer.add_number(versions.get(at + 1), version)?;
             indexer.add_registered(versions.get(at + 1), version)?;
+            indexer.add_certificate(version)?;
         }
     }
     Ok(indexer.finish().collect())

@@ -1,5 +1,6 @@
 //! Reads of the mistakes that a record's history holds.
 
+pub(crate) mod certificates;
 pub(crate) mod moves;
 pub(crate) mod update;
 pub(crate) mod void_request;

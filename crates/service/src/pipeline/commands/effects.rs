@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardValue, CardView as _};
 use banyan_domain::law::policy::{Action, Fields, Resource, decide};
+use banyan_domain::mistakes::cites_used_certificate;
 use banyan_domain::residence::moves::MoveState;
 use banyan_domain::sharing::directory::DirectoryValue;
 use banyan_domain::{
@@ -272,6 +273,7 @@ pub(super) fn of(
             persons.push(before.person);
         }
     }
+    effects.certificate_used = cites_used_certificate(view, mutations)?;
     let mut seen = BTreeSet::new();
     persons.retain(|person| seen.insert(*person));
     Ok((effects, persons))

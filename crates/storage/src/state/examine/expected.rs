@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::engine::Feature;
 use banyan_domain::indexes::{
-    Term, document_key, number_terms, registered_term, row_terms, search_entries,
+    Term, certificate_term, document_key, number_terms, registered_term, row_terms, search_entries,
 };
 use banyan_domain::person::all_data;
 use banyan_domain::statistics::Census;
@@ -122,6 +122,9 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
         );
     }
     let versions = whole.earlier.iter().chain([newest]);
+    if level >= Feature::CitedCertificates.level() {
+        terms.extend(versions.clone().filter_map(certificate_term));
+    }
     terms.extend(versions.filter_map(|it| Some(Term::of_import(it.entering_update()?.id))));
     for term in terms {
         add(search::term_key(&term, newest.person), Vec::new());
