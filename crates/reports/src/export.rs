@@ -98,17 +98,17 @@ impl<W: Target> Export<W> {
         for (at, person) in page.persons.iter().enumerate() {
             // A host ward lists its stays even when it may not read the rest of their records.
             let is_held = self.has_stays || can_hold(self.format, person);
-            let Some(data) = person.data.as_ref().filter(|_| is_held) else {
+            if !is_held || person.data.is_none() {
                 self.omitted += 1;
                 continue;
-            };
+            }
             let household = self.households.of(person);
             let (stay, units) = (page.stays.get(at).unwrap_or(&unknown), &self.units);
             match &mut self.output {
                 Output::Xml(xml) => {
                     let data = v1::PersonData {
                         household,
-                        ..data.clone()
+                        ..person.shown_data().unwrap_or_default()
                     };
                     xml.add(person, &data)?;
                 }

@@ -30,8 +30,6 @@ impl<W: Target> Xml<W> {
                 person.inferred.join(" ")
             )?;
         }
-        let shown = person.shown_data();
-        let data = shown.as_ref().unwrap_or(data);
         writeln!(self.0, "{}", Layout::Annex.citizen(&person.pin, data))
     }
 

@@ -1,5 +1,6 @@
 //! The guests of a notice of a short stay: their rows in the form, and their table.
 
+use banyan_domain::engine::Feature;
 use banyan_domain::values::limits::NOTICE_GUESTS_MAX;
 use banyan_wire::v1;
 use maud::{Markup, html};
@@ -110,7 +111,7 @@ pub(super) fn fields(page: &Page, input: &Input, guests: &[v1::StayGuest]) -> Ve
         }
         follows_pin = guest.passport.is_none();
     }
-    if page.service().has_guest_lists() && rows.len() < NOTICE_GUESTS_MAX {
+    if page.service().enables(Feature::GuestLists) && rows.len() < NOTICE_GUESTS_MAX {
         fields.extend([
             Field::button("add", "job.add_guest"),
             Field::button("add_passport", "job.add_passport_guest"),

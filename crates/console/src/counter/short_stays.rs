@@ -1,6 +1,7 @@
 //! Forms for stays of fewer than 30 days.
 
 use banyan_domain::CommandName as Name;
+use banyan_domain::engine::Feature;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::{self, command::Kind};
 use maud::{Markup, html};
@@ -23,7 +24,7 @@ pub(super) fn notify(page: &Page, input: &mut Input) -> Draft {
             .refuse_if(moment(input.get(name)).is_none(), "job.bad_time")
     };
     let mut fields = Vec::new();
-    if page.service().has_guest_lists() {
+    if page.service().enables(Feature::GuestLists) {
         let name = Field::text("host.name", "job.lodger_name").hint("job.lodger_hint");
         fields.extend([
             if input.checked("host.pin") {

@@ -102,9 +102,9 @@ pub(crate) fn show(
 }
 
 /// Removes what may concern a stranger from a citizen's own data: officers' notes and documents,
-/// and suspected duplicates. A relative's move or divorce also changes the citizen's record and
-/// household, so those two do not name the office, and links do not name the place of their
-/// registration: either would show where the relative lives.
+/// suspected duplicates, and the PINs of hosts. A relative's move or divorce also changes the
+/// citizen's record and household, so those two do not name the office, and links do not name the
+/// place of their registration: either would show where the relative lives.
 pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
     let (mut sources, mut shared) = (Vec::new(), None);
     match &mut answer {
@@ -115,6 +115,13 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
             person.links.retain(|link| link.tie() != v1::Tie::MayBeSame);
             person.links.iter_mut().for_each(|link| link.place = None);
             person.findings.clear();
+            let data = person.data.as_mut();
+            if let Some(stay) = data.and_then(|it| it.temporary_residence.as_mut()) {
+                hide_pin(&mut stay.host);
+                for term in &mut stay.earlier {
+                    hide_pin(&mut term.host);
+                }
+            }
             shared = Some(&mut person.provenance);
         }
         Answer::GetResidence(v1::GetResidenceResponse {
@@ -122,7 +129,13 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
             ..
         }) => {
             let stays = [&mut it.permanent, &mut it.temporary, &mut it.absence];
-            sources.extend(stays.into_iter().flatten().map(|it| &mut it.provenance));
+            for stay in stays.into_iter().flatten().chain(&mut it.stays) {
+                hide_pin(&mut stay.host);
+                sources.push(&mut stay.provenance);
+            }
+            for visit in &mut it.short_stays {
+                hide_pin(&mut visit.host);
+            }
             shared = it.household.as_mut().map(|it| &mut it.provenance);
         }
         Answer::GetCards(it) => {
@@ -142,6 +155,12 @@ pub(crate) fn for_citizen(mut answer: Answer) -> Answer {
         };
     }
     answer
+}
+
+fn hide_pin(host: &mut Option<v1::StayHost>) {
+    if let Some(host) = host {
+        host.pin.clear();
+    }
 }
 
 #[cfg(test)]

@@ -351,12 +351,6 @@ fn short_stays(
     stays.retain(|stay| sees_all || area.is_some_and(|area| units.lies_in(&stay.place, area)));
     stays.sort_by_key(|stay| std::cmp::Reverse(stay.stay));
     stays.truncate(SHORT_STAYS_MAX);
-    if actor.role == Role::Citizen {
-        // A guest may know the host's name, but not the host's PIN.
-        for host in stays.iter_mut().filter_map(|stay| stay.host.as_mut()) {
-            host.pin = None;
-        }
-    }
     let died = newest.death.as_ref().filter(|_| sees_all);
     let after = |stay: &ShortStay| {
         let begun = BirthDate::Full(stay.from);

@@ -81,8 +81,7 @@ impl HeldStay {
     /// Takes away `day` and all later days. Returns whether any day is left.
     fn cut(&mut self, day: Option<CalendarDate>) -> bool {
         if let Some(day) = day.filter(|day| !self.is_over(*day)) {
-            let eve = Timestamp(day.midnight_in_viet_nam().get() - 1);
-            self.until = Some(CalendarDate::in_viet_nam(eve));
+            self.until = Some(day.previous());
         }
         self.from.is_none_or(|from| !self.is_over(from))
     }
@@ -182,8 +181,7 @@ impl Stays {
 }
 
 fn terms(version: &PersonVersion) -> impl Iterator<Item = &TemporaryStay> {
-    let stay = version.data.temporary_residence.iter();
-    stay.flat_map(|it| it.terms())
+    version.data.stay_terms()
 }
 
 /// How a version came to have other stays than the one before it.

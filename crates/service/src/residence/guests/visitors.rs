@@ -2,26 +2,15 @@
 
 use std::ops::RangeInclusive;
 
-use banyan_domain::engine::Feature;
 use banyan_domain::units::Area;
 use banyan_domain::{CalendarDate, ShortStay, Timestamp, UnitsOn, View as _, ViewFault};
 use banyan_storage::ReadView;
 
 use super::Guests;
-use crate::Service;
 use crate::person::scope::{Stand, found};
 
 /// Every short stay is shorter than this.
 const STAY_MS: i64 = 30 * 86_400_000;
-
-impl Service {
-    /// Whether a notice can have a host, several guests and passports.
-    #[must_use]
-    pub fn has_guest_lists(&self) -> bool {
-        let features = self.read_local(|view| view.features());
-        features.is_ok_and(|it| Feature::GuestLists.is_on(it))
-    }
-}
 
 /// The days on which a short stay that overlaps `days` can have begun.
 pub(super) fn first_days(days: &RangeInclusive<CalendarDate>) -> RangeInclusive<CalendarDate> {
