@@ -64,6 +64,19 @@ fn a_later_stay_leaves_todays_in_force_and_its_renewal_extends_its_own_term() {
 }
 
 #[test]
+fn a_renewal_with_another_host_leaves_the_earlier_days_to_theirs() {
+    let mut registry = tenants();
+    let renewal = format!("RegisterStay; pin: #1; {SEN}; from: 2027-01-01; until: 2027-01-20");
+    registry.step(&format!("{renewal}; called: Ông Tư"), OK);
+    let expected = ["2026-09-01 2026-12-31", "2027-01-01 2027-01-20"];
+    assert_eq!(terms(&registry, 1), expected);
+    let renewed = record(&registry, 1);
+    let hosts = renewed.data.stay_terms().filter_map(TemporaryStay::host);
+    let names = Vec::from_iter(hosts.map(|host| host.name.as_str()));
+    assert_eq!(names, ["Bà Sen", "Ông Tư"]);
+}
+
+#[test]
 fn a_stay_cuts_short_what_it_overlaps_and_the_terms_are_bounded() {
     let mut registry = tenants();
     let stay = |from: &str, until: &str| {

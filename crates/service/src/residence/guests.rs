@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
 use banyan_domain::units::Area;
-use banyan_domain::values::Fault;
+use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
     AreaCode, CalendarDate, Locality, PersonVersion, UnitsOn, View as _, ViewFault,
 };
@@ -39,7 +39,10 @@ impl Guests {
                 (request.stays_from, "stays_from"),
                 (request.stays_until, "stays_until"),
             ]
-            .map(|(day, field)| faults.take_all(date_from_wire(&day.unwrap_or_default(), field)));
+            .map(|(day, field)| {
+                let day = faults.take(field, day.ok_or(reasons::REQUIRED))?;
+                faults.take_all(date_from_wire(&day, field))
+            });
             if from? > until? {
                 faults.0.push(Fault::new(
                     "stays_until",

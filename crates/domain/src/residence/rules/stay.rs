@@ -46,6 +46,7 @@ pub(crate) fn registered(
     let renewed = renewed(command, current);
     let rules = broken(work, command, current, renewed.is_some());
     let from = renewed
+        .filter(|term| !changes_host(command, term))
         .and_then(TemporaryStay::from)
         .unwrap_or(command.from);
     let place = command.place.clone();
@@ -140,6 +141,13 @@ fn renewed<'a>(command: &RegisterStay, current: &'a PersonVersion) -> Option<&'a
             && term.absence() == command.absence
             && days.is_some_and(|(from, until)| (from..=until.next()).contains(&command.from))
     })
+}
+
+/// Whether another host takes over after the term's first day. The renewal is then a term of its
+/// own, so that the earlier days keep their host.
+fn changes_host(command: &RegisterStay, term: &TemporaryStay) -> bool {
+    let hosts = command.host.as_ref().zip(term.host());
+    term.from() < Some(command.from) && hosts.is_some_and(|(new, old)| new.name != old.name)
 }
 
 /// The rules that this stay would break.
