@@ -241,6 +241,7 @@ mod tests {
             ("Con dâu", Relation::Other, "Con dâu"),
             ("Cháu", Relation::Other, "Cháu"),
             ("con nuoi", Relation::Other, "con nuoi"),
+            ("Con riêng của vợ", Relation::Other, "Con riêng của vợ"),
             ("Cháu nội", Relation::Grandchild, ""),
             ("Con ruột", Relation::Child, ""),
         ] {

@@ -79,7 +79,11 @@ pub fn migrate_to(
         FeatureLevel::RELEASE_0_5 => {
             let mut indexed = indexes::add_numbers(view, persons.clone())?;
             indexed.extend(merges::recount(view, persons.clone())?);
-            indexed.extend(numbers::migrate(view, persons.clone())?);
+            indexed.extend(numbers::migrate(
+                view,
+                FeatureLevel::RELEASE_0_4,
+                persons.clone(),
+            )?);
             let repairs = [
                 Repair::HouseholdNumberKept,
                 Repair::NationalityRestored,

@@ -127,7 +127,8 @@ const EVERYDAY: &[(&str, &str)] = &[
          đồng nghiệp - CA|đồng nghiệp - QĐ|em chồng|em họ|em vợ|người được chăm sóc|\
          người được nuôi dưỡng|người được trợ giúp|người mượn nhà|người ở nhờ|người thuê nhà|\
          nhân khẩu tập thể|thím|bố vợ|bố chồng|bố nuôi|bố dượng|dượng|mợ|con riêng|cháu trai|\
-         cháu gái|giúp việc|người giúp việc|thành viên|thành viên hộ|thành viên khác",
+         cháu gái|giúp việc|người giúp việc|thành viên|thành viên hộ|thành viên khác|\
+         con riêng của vợ|con riêng của chồng",
     ),
 ];
 

@@ -54,6 +54,14 @@ fn only_incompatible_edits_count_as_breaks() {
     }
 }
 
+#[test]
+fn a_request_may_only_lose_required_members() {
+    let place = "/components/schemas/NotifyStayInput/required";
+    let is_break = |new| !breaks(&json!(["pin", "place"]), &new, place).is_empty();
+    assert!(!is_break(json!(["place"])));
+    assert!(is_break(json!(["pin", "place", "host"])));
+}
+
 /// Removes from a document the differences that change nothing for a client of `released`.
 fn in_terms_of(released: &Value, mut served: Value) -> Value {
     let whole = served.clone();
@@ -106,6 +114,10 @@ fn breaks(old: &Value, new: &Value, place: &str) -> Vec<String> {
             let lost =
                 members.flat_map(|(key, old)| breaks(old, &new[key], &format!("{place}/{key}")));
             return lost.chain(new_demands(old, new, place)).collect();
+        }
+        // A request may need fewer members than before, but no others.
+        (Value::Array(old), Value::Array(new)) if place.ends_with("Input/required") => {
+            new.iter().all(|name| old.contains(name))
         }
         (Value::Array(old), Value::Array(new)) => old
             .iter()

@@ -214,7 +214,7 @@ pub enum Rejection {
         items: Vec<Item>,
     },
     /// The correction changes what follows from a marriage, a parentage or a guardianship on record, or from a registered residence.
-    #[error("{field} is derived from a relationship or household and cannot be changed directly")]
+    #[error("{}", why_held(.field))]
     HeldByLink {
         /// Dotted path of the field.
         field: String,
@@ -276,6 +276,16 @@ pub enum Rejection {
         /// The entry that is in the way.
         entry: Option<crate::EntryRef>,
     },
+}
+
+fn why_held(field: &str) -> String {
+    if field == crate::person::rules::registered::RELATION {
+        "the records of the member and the head do not allow this relation".to_owned()
+    } else {
+        format!(
+            "{field} is derived from a relationship or household and cannot be changed directly"
+        )
+    }
 }
 
 fn in_state(state: Option<CardState>) -> String {

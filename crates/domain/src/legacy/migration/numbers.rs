@@ -16,14 +16,18 @@ use crate::{
 
 /// Migrates a range of records and their households. The result must be applied before any new
 /// version.
-pub(super) fn migrate(view: &dyn View, persons: Range<u64>) -> Result<Vec<Mutation>, ViewFault> {
+pub(super) fn migrate(
+    view: &dyn View,
+    from: FeatureLevel,
+    persons: Range<u64>,
+) -> Result<Vec<Mutation>, ViewFault> {
     let (mut mutations, mut homes) = (Vec::new(), BTreeSet::new());
     for person in persons.map(PersonId) {
         let Some(record) = view.version(person)? else {
             continue;
         };
         homes.extend(record.household());
-        let levels = [FeatureLevel::RELEASE_0_4, Feature::HouseholdNumbers.level()];
+        let levels = [from, Feature::HouseholdNumbers.level()];
         let [old, new] = levels.map(|level| Census(level).domicile(&record));
         if old != new && !record.is_test() {
             mutations.extend(old.map(|domicile| Mutation::UnindexDomicile { domicile, person }));

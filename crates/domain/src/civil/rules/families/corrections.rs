@@ -62,6 +62,29 @@ impl<'a> Family<'a> {
         Ok(())
     }
 
+    /// Gives a member who returns to their seat the relation that their form states again. The
+    /// seat still has the one that is being corrected or taken back.
+    pub(super) fn follow_stated_relation(&mut self, at: At) -> Result<(), ViewFault> {
+        let staged = &self.change.records[at];
+        let stated = |data: &PersonData| {
+            let form = data.household.as_ref().filter(|it| it.head().is_some());
+            form.map(RelationToHead::stated)
+        };
+        if at == 0
+            && self.work.has(Feature::ResidenceCorrections)
+            && let Some(before) = &staged.before
+            && before.household() == staged.after.household()
+            && let Some((old, new)) = stated(&before.data).zip(stated(&staged.after.data))
+            && old != new
+        {
+            let seat = self.seat_of_subject()?;
+            if let Some(seat) = seat.filter(|it| it.to_head != RelationToHead::HEAD) {
+                (seat.to_head, seat.entered) = (new, None);
+            }
+        }
+        Ok(())
+    }
+
     /// Whether the derivation has replaced the relation that an officer has just asked for.
     pub(super) fn overrules_relation(&mut self) -> Result<bool, ViewFault> {
         let Some(asked) = self.corrected_relation() else {

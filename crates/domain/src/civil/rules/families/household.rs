@@ -581,6 +581,7 @@ impl Family<'_> {
             let after = &mut self.change.records[at].after;
             after.residence = Some(residence);
             self.change.households.reenter(self.work, after)?;
+            self.follow_stated_relation(at)?;
         }
         Ok(())
     }
