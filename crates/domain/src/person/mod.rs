@@ -24,7 +24,7 @@ pub use state::reading::marriage::unlinked::{
     UnlinkedEnd, UnlinkedMarriage, Wedding, unlinked_marriage,
 };
 pub use state::reading::{
-    Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_office,
+    Doubt, DoubtCause, Reading, Relative, card_residence, read, read_for_document, read_for_office,
 };
 pub use state::stays::{HeldStay, StayFilter, Stays};
 pub use timeline::all_data;

@@ -49,6 +49,7 @@ mod reversals;
 mod scan_policy;
 mod scripts;
 mod second_number;
+mod stay_readings;
 mod stay_terms;
 mod story;
 mod told;

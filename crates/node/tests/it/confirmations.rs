@@ -1,9 +1,11 @@
 //! Residence confirmations across nodes, certificates, record changes and time.
 
+use banyan_domain::{CalendarDate, Timestamp};
 use banyan_service::documents::confirmation::{NodeSigner as _, Signature};
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::errors::{self, Code};
 use banyan_wire::json::token;
+use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::ConfirmationValidity::{self, Expired, Invalid, Outdated, Valid};
 use banyan_wire::v1::confirmations_client::ConfirmationsClient;
 use banyan_wire::v1::{self, consistency::Level};
@@ -15,6 +17,7 @@ use super::certificates::{CLUSTER, Leaf, Signer, crl};
 use super::cluster::TestCluster;
 use super::many::{accepted_pins, access_records};
 use super::people::{self, HA_NOI, NGHE_AN};
+use super::residence::residence;
 
 const LEARNER: usize = 3;
 const DAY_MS: i64 = 86_400_000;
@@ -158,6 +161,31 @@ fn a_confirmation_is_authorised_and_logged_and_ends_when_its_statement_changes()
         issue(&cluster, cluster.pki.centre(), &pin),
         Err(Code::ConfirmationRefused)
     );
+}
+
+#[test]
+fn a_confirmation_keeps_stating_the_stay_in_force_when_a_later_one_is_registered() {
+    let cluster = TestCluster::start(1);
+    let pin = submit(&cluster, 1, people::register(1, NGHE_AN));
+    let today = CalendarDate::in_viet_nam(Timestamp(SystemClock.now_ms()));
+    let register = |number: u64, street: &str, from: CalendarDate| {
+        let stay = v1::RegisterStay {
+            pin: pin.clone(),
+            place: Some(v1::Place {
+                detail: street.to_owned(),
+                ..people::place(HA_NOI)
+            }),
+            from: Some(date_to_wire(from)),
+            until: Some(date_to_wire(from.days_later(60))),
+            ..Default::default()
+        };
+        let kind = v1::command::Kind::RegisterStay(Box::new(stay));
+        submit(&cluster, number, residence(number, kind));
+    };
+    register(2, "Phố Sen", today);
+    let code = issue(&cluster, cluster.pki.centre(), &pin).unwrap();
+    register(3, "Phố Cúc", today.days_later(90));
+    assert_eq!(verify(&cluster, 0, &code), Ok(Valid));
 }
 
 /// `Outdated` shows that the signature and the date passed, and that they alone confirm nothing.

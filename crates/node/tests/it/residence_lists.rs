@@ -2,8 +2,8 @@
 
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::{
-    GetPersonsRequest, NotifyStay, Passport, RegisterStay, ScanPersonsRequest, ScanPersonsResponse,
-    StayFilter, StayGuest, UnitChange,
+    FindPersonsRequest, GetPersonsRequest, NotifyStay, Passport, RegisterStay, ScanPersonsRequest,
+    ScanPersonsResponse, StayFilter, StayGuest, UnitChange,
 };
 
 use super::cluster::TestCluster;
@@ -92,6 +92,13 @@ fn the_register_lists_the_stays_of_a_day_and_only_names_a_lapsed_tenant() {
             let found = client.get_persons(request).await.unwrap().into_inner();
             let tenant = found.answers[0].person.as_ref().unwrap();
             assert_eq!(tenant.known_address().map(|it| &*it.province), province);
+
+            let search = FindPersonsRequest {
+                pin: pins[0].clone(),
+                ..FindPersonsRequest::default()
+            };
+            let found = client.find_persons(search).await.unwrap().into_inner();
+            assert_eq!(found.persons[0].current_address, tenant.current_address);
         }
     });
 }

@@ -11,7 +11,7 @@ use banyan_document::words::{UNCONFIRMED, UNDER_REVIEW};
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::engine::Feature;
-use banyan_domain::person::{DoubtCause, Reading, read};
+use banyan_domain::person::{DoubtCause, Reading, read, read_for_document};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::units::PlaceOf;
 use banyan_domain::{
@@ -85,7 +85,10 @@ pub(super) fn gather(
     today: CalendarDate,
     has_marks: bool,
 ) -> Result<Result<Stated, Refusal>, ViewFault> {
-    let reading = &read(view, person, today)?;
+    let reading = &match has_marks {
+        true => read_for_document(view, person, today)?,
+        false => read(view, person, today)?,
+    };
     let marriage_end = match has_marks {
         true => reading.stated_marriage_end(view)?,
         false => reading.marriage_end.as_ref(),

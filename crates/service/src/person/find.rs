@@ -76,8 +76,7 @@ pub(crate) async fn find_persons(
     for (Likeness { form, how }, person) in &found {
         let fields = judge_look_up(&reading, context.actor(), Action::FindPersons, person)?;
         let mut shown = reading.read(|view| for_office(view, person, fields, today))?;
-        // An adapter that searches by claims shows the address with which they are compared.
-        if context.comparison.is_some() && fields == Fields::All {
+        if fields == Fields::All {
             let place = reading.read(|view| current_to_wire(view, person, today))?;
             shown.current_address = Some(place);
         }

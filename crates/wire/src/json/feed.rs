@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::data::Stay;
 use super::{AsOf, Data, date, timestamp, word};
 use crate::cards::given;
 use crate::v1;
@@ -18,6 +19,9 @@ pub struct FeedEvent {
     pin: String,
     version: u32,
     data: Data,
+    /// The temporary residences that follow the one in `data`, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    later_stays: Vec<Stay>,
     #[serde(skip_serializing_if = "Option::is_none")]
     life_status: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,6 +61,7 @@ impl FeedEvent {
             pin: it.pin,
             version: it.version,
             data: Data::of(&it.data.unwrap_or_default()),
+            later_stays: it.later_stays.iter().map(Stay::of).collect(),
             under_review: it.under_review,
             previous_pin: given(it.previous_pin),
             merged_into: given(it.merged_into),

@@ -16,6 +16,16 @@ pub(crate) fn history(view: &dyn View, person: PersonId) -> Result<Vec<PersonVer
     Ok(versions)
 }
 
+/// The versions of a record from `last` back to the first. Each is read only when it is needed.
+pub(crate) fn versions_back(
+    view: &dyn View,
+    person: PersonId,
+    last: VersionNumber,
+) -> impl Iterator<Item = Result<PersonVersion, ViewFault>> {
+    let numbers = (1..=last.get()).rev().map(VersionNumber);
+    numbers.filter_map(move |number| view.version_at(person, number).transpose())
+}
+
 /// The merges that hold in a version, as they were known at a time.
 pub(crate) fn merges(
     view: &dyn View,

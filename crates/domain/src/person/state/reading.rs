@@ -33,7 +33,8 @@ pub struct Reading {
     pub marriage_end: Option<LinkEnd>,
     /// The stored legal representative, if a death or an adoption has ended that authority.
     pub former_representative: Option<RelatedPerson>,
-    later_stay: Option<TemporaryStay>,
+    /// The coming stays that `record` does not show, oldest first and without hosts.
+    pub later_stays: Vec<TemporaryStay>,
     inferred: Vec<(PersonField, certainty::Inference)>,
     /// The field that gives the current address, which shares its doubts and certainty.
     current_source: PersonField,
@@ -128,18 +129,39 @@ pub fn read(
         data.spouse = None;
     }
     let stay = data.temporary_residence.take();
-    let mut term = stay.and_then(|it| it.on_or_after(day).map(TemporaryStay::alone));
-    data.temporary_residence = term.take_if(|it| it.has_begun(day));
+    let stay = stay.filter(|_| !current::has_died(stored));
+    let in_force = stay.as_ref().and_then(|stay| stay.on(day));
+    data.temporary_residence = in_force.map(TemporaryStay::alone);
+    let terms = stay.iter().flat_map(TemporaryStay::terms);
+    let later = terms.filter(|term| !term.has_begun(day));
     Ok(Reading {
         relatives: resolve_relatives(view, &mut record, is_newest)?,
         marriage_end: marriage::end(view, stored, day)?,
-        later_stay: term,
+        later_stays: later.map(|term| term.alone().hosted_by(None)).collect(),
         inferred: certainty::inferred(view, stored)?,
         current_source,
         former_representative,
         record,
         doubts,
     })
+}
+
+/// [`read`] for a document. From feature level 5, it also has the stay in force that a coming one
+/// erased at an earlier level.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn read_for_document(
+    view: &dyn View,
+    stored: &PersonVersion,
+    day: CalendarDate,
+) -> Result<Reading, ViewFault> {
+    let mut reading = read(view, stored, day)?;
+    if Feature::StayTerms.is_on(view.features()?) {
+        let data = Arc::make_mut(&mut reading.record.data);
+        data.temporary_residence = current::stay_in_force(view, stored, day)?;
+    }
+    Ok(reading)
 }
 
 /// The part of [`read`] for an office, which may send the data back in a correction. The record
@@ -243,7 +265,8 @@ impl Reading {
     #[must_use]
     pub fn with_later_stay(mut self) -> Self {
         let in_force = self.record.data.temporary_residence.clone();
-        if let Some(stay) = in_force.or(self.later_stay.take()) {
+        let next = || (!self.later_stays.is_empty()).then(|| self.later_stays.remove(0));
+        if let Some(stay) = in_force.or_else(next) {
             Arc::make_mut(&mut self.record.data).temporary_residence = Some(stay.hosted_by(None));
         }
         self

@@ -167,16 +167,20 @@ impl Recount {
                         == recount(&standing, day).filter(|_| is_alive),
                 );
             }
+            verdict.about(id);
+            let reading = read(view, person, today).unwrap();
             if is_dead(person) {
+                verdict.law(
+                    "the dead have no stay in force",
+                    reading.record.data.temporary_residence.is_none(),
+                );
                 continue;
             }
-            verdict.about(id);
             let listed = stays.on(today).map(|it| &it.place);
             verdict.law(
                 "the register lists the stay that a record has in force",
                 term_on(person, today).is_none_or(|it| Some(it.place()) == listed),
             );
-            let reading = read(view, person, today).unwrap();
             verdict.law(
                 "the current address follows the stay in force",
                 listed.is_none_or(|it| *it == reading.record.data.current_residence),

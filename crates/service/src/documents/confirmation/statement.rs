@@ -2,7 +2,7 @@
 
 use banyan_document::words::{UNCONFIRMED, UNDER_REVIEW};
 use banyan_domain::engine::Feature;
-use banyan_domain::person::{Reading, read};
+use banyan_domain::person::{Reading, read, read_for_document};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::{
     BirthDate, CalendarDate, PersonField, PersonId, PersonVersion, Residence, Sex, View as _,
@@ -88,7 +88,7 @@ impl Statement {
         issued: CalendarDate,
         today: CalendarDate,
     ) -> Result<Option<Self>, ViewFault> {
-        let reading = read(view, person, today)?;
+        let reading = read_for_document(view, person, today)?;
         let mut statement = Self::of_reading(view, person, &reading, issued)?;
         if let Some(statement) = &mut statement
             && Feature::DocumentMarks.is_on(view.features()?)
@@ -139,7 +139,8 @@ impl Statement {
                 persons.push(member.person);
             }
         }
-        let places = Places::of(view, units, person);
+        // The stored record leads with its last stay, which may not be the one in force.
+        let places = Places::of(view, units, &facts.record);
         let content = ResidenceStatement {
             pin: pin_to_wire(person.pin.as_ref()),
             name: data.name.full(),

@@ -13,7 +13,7 @@ use banyan_domain::units::{area_differs, list_of_edition};
 use banyan_domain::{AreaCode, CalendarDate, Event, EventKind, PersonId, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::{FeedUnits, ListingEnd};
-use banyan_wire::person::{birth_date_to_wire, pin_to_wire};
+use banyan_wire::person::{birth_date_to_wire, pin_to_wire, stay_to_wire};
 use banyan_wire::v1::FeedEvent;
 use tokio::time::Instant;
 
@@ -338,6 +338,9 @@ impl Reader<'_> {
         // Doubts from other records are those of the time of reading, and no event ends them.
         let doubts = &mut facts.doubts;
         doubts.retain(|it| !fields.is_empty() && !it.cause.is_from_others());
+        if !fields.contains(&SharedField::TemporaryResidence) {
+            facts.later_stays.clear();
+        }
         let released = release(&facts, fields);
         let kept = after
             .merged_into()
@@ -356,6 +359,7 @@ impl Reader<'_> {
             pin: pin_to_wire(after.pin.as_ref()),
             version: after.version.get(),
             data: released.data,
+            later_stays: facts.later_stays.iter().map(stay_to_wire).collect(),
             under_review: released.under_review,
             life_status: released.life_status,
             death_date: released.death_date,

@@ -3,17 +3,18 @@
 use std::sync::Arc;
 
 use crate::engine::gates::Feature;
-use crate::person::state::history;
 use crate::person::state::stays::Stays;
+use crate::person::state::versions_back;
 use crate::{
-    CalendarDate, CommandName, CorrectPerson, PersonField, PersonVersion, Place, View, ViewFault,
+    CalendarDate, CommandName, CorrectPerson, LifeStatus, PersonField, PersonVersion, Place,
+    TemporaryStay, View, ViewFault,
 };
 
 /// Returns a stored version's current address on `day`, and the field that gives it.
 ///
 /// It is the temporary residence in force, else the destination of a declared absence in force,
 /// else an address that a source has stated, else the permanent residence. An empty place means
-/// that it is unknown.
+/// that it is unknown. A death ends a stay and an absence.
 ///
 /// # Errors
 /// The state cannot be read.
@@ -22,19 +23,12 @@ pub fn current_address(
     stored: &PersonVersion,
     day: CalendarDate,
 ) -> Result<(Place, PersonField), ViewFault> {
-    let data = &stored.data;
-    if let Some(stay) = &data.temporary_residence {
-        if let Some(term) = stay.on(day) {
-            return Ok((term.place().clone(), PersonField::TemporaryResidence));
-        }
-        // Below feature level 5, a stay that has not begun erased the one in force.
-        if stay.from() > Some(day)
-            && let Some(erased) = Stays::of(view, stored)?.on(day)
-        {
-            return Ok((erased.place.clone(), PersonField::TemporaryResidence));
-        }
+    if let Some(stay) = stay_in_force(view, stored, day)? {
+        return Ok((stay.place().clone(), PersonField::TemporaryResidence));
     }
+    let data = &stored.data;
     let absence = data.temporary_absence.as_ref();
+    let absence = absence.filter(|_| !has_died(stored));
     let (place, field) = match absence.and_then(|it| it.on(day)) {
         Some(absence) => (absence.place(), PersonField::TemporaryAbsence),
         None if is_stated(view, stored, day)? => {
@@ -43,6 +37,64 @@ pub fn current_address(
         None => (&data.permanent_residence, PersonField::PermanentResidence),
     };
     Ok((place.clone(), field))
+}
+
+/// A version for a day before the death has none, so the date need not be compared.
+pub(super) fn has_died(stored: &PersonVersion) -> bool {
+    stored.life_status() == LifeStatus::Deceased
+}
+
+/// The temporary residence in force, including one that a coming stay erased below feature level 5.
+pub(super) fn stay_in_force(
+    view: &dyn View,
+    stored: &PersonVersion,
+    day: CalendarDate,
+) -> Result<Option<TemporaryStay>, ViewFault> {
+    let stay = stored.data.temporary_residence.as_ref();
+    let Some(stay) = stay.filter(|_| !has_died(stored)) else {
+        return Ok(None);
+    };
+    if let Some(term) = stay.on(day) {
+        return Ok(Some(term.alone()));
+    }
+    if stay.has_begun(day) || !may_have_erased(view, stored, day)? {
+        return Ok(None);
+    }
+    let stays = Stays::of(view, stored)?;
+    Ok(stays.on(day).and_then(|erased| {
+        TemporaryStay::new(erased.place.clone(), erased.from, erased.until).ok()
+    }))
+}
+
+/// Whether a record's coming stay may have replaced one that holds on `day`. It reads only the
+/// versions since that stay was entered, and leaves merges and corrections to [`Stays`].
+fn may_have_erased(
+    view: &dyn View,
+    stored: &PersonVersion,
+    day: CalendarDate,
+) -> Result<bool, ViewFault> {
+    let rewrites = [
+        CommandName::CorrectPerson,
+        CommandName::ChangePerson,
+        CommandName::PartRecords,
+    ];
+    if stored.closed_records().next().is_some() {
+        return Ok(true);
+    }
+    for version in versions_back(view, stored.person, stored.version) {
+        let version = version?;
+        let stay = version.data.temporary_residence.as_ref();
+        if stay.is_some_and(|stay| stay.on(day).is_some()) || version.revision.amends.is_some() {
+            return Ok(true);
+        }
+        if stay.is_none_or(|stay| stay.has_begun(day)) {
+            break;
+        }
+        if rewrites.contains(&version.provenance.command) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether the stored address is more than a copy of a home, or of a stay that is over.
@@ -65,7 +117,7 @@ fn is_stated(
         // An address that was entered after the stay's end is news. A form may be old, though.
         let is_later = source.version.get() > 1 && term.is_over(source.day_entered());
         let is_there = term.place() == place || units.is_same_commune(place, term.place());
-        is_there && term.is_over(day) && !is_later
+        is_there && (term.is_over(day) || has_died(stored)) && !is_later
     });
     Ok(!is_of_stay && source.data.permanent_residence != *place)
 }
@@ -75,16 +127,23 @@ fn source(view: &dyn View, stored: &PersonVersion) -> Result<Option<PersonVersio
     let has = |it: &PersonVersion| it.data.current_residence == stored.data.current_residence;
     let copies = [CommandName::MergeRecords, CommandName::PartRecords];
     for record in stored.all_records() {
-        let mut versions = history(view, record)?.into_iter().peekable();
-        while let Some(version) = versions.next() {
-            if has(&version)
-                && !versions.peek().is_some_and(has)
-                && (record != stored.person || version.version <= stored.version)
-                && version.revision.amends.is_none()
-                && !copies.contains(&version.provenance.command)
-            {
-                return Ok(Some(version));
+        let last = match record == stored.person {
+            true => Some(stored.version),
+            false => view.version(record)?.map(|closed| closed.version),
+        };
+        let Some(last) = last else { continue };
+        let mut entered = None;
+        for version in versions_back(view, record, last) {
+            let version = version?;
+            if entered.is_some() && !has(&version) {
+                break;
             }
+            let is_copy =
+                version.revision.amends.is_some() || copies.contains(&version.provenance.command);
+            entered = (has(&version) && !is_copy).then_some(version);
+        }
+        if entered.is_some() {
+            return Ok(entered);
         }
     }
     Ok(None)

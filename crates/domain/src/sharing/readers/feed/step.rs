@@ -198,7 +198,7 @@ impl Step {
         Ok(kinds)
     }
 
-    /// Whether the step changes the answer to a query for these fields.
+    /// Whether the step changes the answer to a query for these fields, or a coming stay.
     pub(super) fn changes(&self, view: &dyn View, fields: &BTreeSet<SharedField>) -> Read<bool> {
         let (Some(before), after) = (&self.before, &self.after) else {
             return Ok(true);
@@ -230,10 +230,12 @@ impl Step {
             let doubts = &mut facts.doubts;
             doubts.retain(|it| !it.cause.is_from_others());
             let doubted = facts.under_review(fields.iter().map(|it| it.label()));
-            Ok::<_, ViewFault>((facts.record, doubted))
+            Ok::<_, ViewFault>((facts.record, doubted, facts.later_stays))
         };
-        let ((old, old_doubts), (new, new_doubts)) = (answer(before)?, answer(after)?);
+        let (old, old_doubts, old_stays) = answer(before)?;
+        let (new, new_doubts, new_stays) = answer(after)?;
         Ok(old_doubts != new_doubts
+            || fields.contains(&SharedField::TemporaryResidence) && old_stays != new_stays
             || shared().any(|it| old.data.value(it.field) != new.data.value(it.field))
             || fields.contains(&SharedField::LifeStatus) && old.life_status() != new.life_status()
             || fields.contains(&SharedField::DeathDate) && old.death_date() != new.death_date())
