@@ -5,10 +5,9 @@ use std::io;
 use banyan_wire::v1;
 
 use crate::list::List;
-use crate::stays::{self, STAY_COLUMNS};
 use crate::unit_names::UnitNames;
 use crate::xml::Xml;
-use crate::{Households, Sheet, Source, Target, Wording, row};
+use crate::{Households, Sheet, Source, Target, Wording};
 
 /// A file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,8 +34,6 @@ pub struct Export<W: Target> {
 enum Output<W: Target> {
     Xml(Xml<W>),
     List(List<W>),
-    /// Temporary residents for clerks, with the columns and the order of the console's page.
-    Stays(Sheet<W>),
 }
 
 impl<W: Target> Export<W> {
@@ -54,9 +51,6 @@ impl<W: Target> Export<W> {
         };
         let output = if format == Format::Xml {
             Output::Xml(Xml::new(file)?)
-        } else if has_stays && wording == Wording::Vietnamese {
-            let header = STAY_COLUMNS.map(|(_, heading)| heading.to_owned());
-            Output::Stays(sheet(file, &header)?)
         } else {
             Output::List(List::new(wording, has_stays, |header| sheet(file, header))?)
         };
@@ -79,11 +73,9 @@ impl<W: Target> Export<W> {
         scan: &v1::ScanPersonsRequest,
     ) -> Result<(), S::Error> {
         if self.format != Format::Xml {
-            let mut places = Vec::from_iter(page.persons.iter().flat_map(row::places));
-            places.extend(page.stays.iter().map(stays::place));
-            self.units.learn_places(source, &places).await?;
+            self.units.learn_page(source, page).await?;
         }
-        let has_households = !matches!(self.output, Output::Stays(_));
+        let has_households = !matches!(&self.output, Output::List(list) if list.is_register);
         for person in &page.persons {
             if has_households && can_hold(self.format, person) {
                 self.households.learn(source, person, scan).await?;
@@ -116,10 +108,6 @@ impl<W: Target> Export<W> {
                     let stay = self.has_stays.then_some(stay);
                     list.add(person, household.unwrap_or_default(), stay, units)?;
                 }
-                Output::Stays(sheet) => sheet
-                    .add(&STAY_COLUMNS.map(|(column, _)| {
-                        column.cell(person, stay, units, Wording::Vietnamese)
-                    }))?,
             }
             self.exported += 1;
         }
@@ -131,7 +119,6 @@ impl<W: Target> Export<W> {
         match self.output {
             Output::Xml(xml) => xml.finish(self.exported, time_ms),
             Output::List(list) => list.finish(),
-            Output::Stays(sheet) => sheet.finish(),
         }
     }
 }

@@ -19,9 +19,10 @@ use banyan_wire::v1;
 pub use export::{Export, Format};
 pub use households::Households;
 pub use month::{ORIGIN_COLUMNS, origin, parse_month};
-pub use order::{Seat, sort_by_household};
+pub use order::{Batch, Seat, sort_by_household};
 pub use sheet::{Sheet, Target};
-pub use stays::{STAY_COLUMNS, StayColumn, host_text, stay_recorded_on};
+pub use stays::{STAY_COLUMNS, StayColumn, UNNUMBERED, host_text, stay_cells, stay_recorded_on};
+pub use unit_names::UnitNames;
 pub use wording::Wording;
 
 /// The reads that reports make besides their scan, on behalf of the user.

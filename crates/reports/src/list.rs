@@ -1,24 +1,22 @@
-//! A list of residents, grouped by household.
+//! A list of residents or temporary residents, grouped by household.
 
 use std::io;
 
 use banyan_wire::v1;
 
-use crate::order::{Seat, sort_by_household};
+use crate::order::{Batch, Seat};
 use crate::row::Row;
 use crate::unit_names::UnitNames;
-use crate::{Sheet, Target, Wording};
-
-/// Residents are sorted in batches of this size. A scan already keeps a ward together, so a batch
-/// ends between two wards, unless it has grown to twice the size.
-const BATCH_ROWS: usize = 50_000;
+use crate::{STAY_COLUMNS, Sheet, Target, Wording, stay_cells};
 
 pub(crate) struct List<W: Target> {
     sheet: Sheet<W>,
     wording: Wording,
     /// The position of the household number in a row.
     number_column: Option<usize>,
-    batch: Vec<(Seat, Vec<String>)>,
+    /// It has only the columns of the console's list of temporary residents.
+    pub(crate) is_register: bool,
+    batch: Batch,
 }
 
 impl<W: Target> List<W> {
@@ -35,12 +33,23 @@ impl<W: Target> List<W> {
             &UnitNames::default(),
             wording,
         );
-        let header = Vec::from_iter(keys.iter().map(|key| wording.heading(key).to_owned()));
+        let is_register = has_stays && wording == Wording::Vietnamese;
+        let (header, number_column) = if is_register {
+            let header = STAY_COLUMNS.map(|(_, heading)| heading.to_owned());
+            (Vec::from(header), None)
+        } else {
+            let header = keys.iter().map(|key| wording.heading(key).to_owned());
+            (
+                Vec::from_iter(header),
+                keys.iter().position(|it| it == "household_number"),
+            )
+        };
         Ok(Self {
             sheet: sheet(&header)?,
             wording,
-            number_column: keys.iter().position(|it| it == "household_number"),
-            batch: Vec::new(),
+            number_column,
+            is_register,
+            batch: Batch::default(),
         })
     }
 
@@ -51,37 +60,33 @@ impl<W: Target> List<W> {
         stay: Option<&v1::Stay>,
         units: &UnitNames,
     ) -> io::Result<()> {
-        let seat = Seat::of(person, &household);
-        let continues = self.batch.last().is_some_and(|(last, _)| {
-            last.ward == seat.ward || last.household != 0 && last.household == seat.household
-        });
-        if self.batch.len() >= BATCH_ROWS * if continues { 2 } else { 1 } {
-            self.flush()?;
+        let mut seat = Seat::of(person, &household);
+        if let Some(stay) = stay {
+            seat = seat.at(person, stay, units);
         }
-        let row = Row::of(person, household, stay, units, self.wording);
-        self.batch.push((seat, row.cells));
-        Ok(())
+        let cells = match stay.filter(|_| self.is_register) {
+            Some(stay) => stay_cells(person, stay, units, self.wording),
+            None => Row::of(person, household, stay, units, self.wording).cells,
+        };
+        let complete = self.batch.push(seat, cells);
+        self.write(complete)
     }
 
     pub(crate) fn finish(mut self) -> io::Result<W> {
-        self.flush()?;
+        let rest = self.batch.take();
+        self.write(rest)?;
         self.sheet.finish()
     }
 
-    /// Writes the batch, with one number for all members of a household.
-    fn flush(&mut self) -> io::Result<()> {
-        sort_by_household(&mut self.batch);
-        for (seat, mut cells) in self.batch.drain(..) {
+    /// Writes sorted rows, with one number for all members of a household.
+    fn write(&mut self, rows: Vec<(Seat, Vec<String>)>) -> io::Result<()> {
+        for (seat, mut cells) in rows {
             // A missing person may have no relation, and a number without one cannot be imported.
             if seat.household != 0
                 && seat.relation != v1::Relation::Unspecified
                 && let Some(at) = self.number_column
             {
-                cells[at] = if seat.number.is_empty() {
-                    format!("#{}", seat.household)
-                } else {
-                    seat.number
-                };
+                cells[at] = seat.household_label();
             }
             self.sheet.add(&cells)?;
         }

@@ -10,6 +10,9 @@ use crate::Wording;
 use crate::row::{self, Dated};
 use crate::unit_names::UnitNames;
 
+/// What offices write in place of the number of a paper that has none, such as a host's notice.
+pub const UNNUMBERED: &str = "Không số";
+
 /// A column of the list of temporary residents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StayColumn {
@@ -76,6 +79,17 @@ impl StayColumn {
             }
         }
     }
+}
+
+/// The cells of a temporary resident, in the order of [`STAY_COLUMNS`].
+#[must_use]
+pub fn stay_cells(
+    person: &v1::PersonVersion,
+    stay: &v1::Stay,
+    units: &UnitNames,
+    wording: Wording,
+) -> Vec<String> {
+    Vec::from(STAY_COLUMNS.map(|(column, _)| column.cell(person, stay, units, wording)))
 }
 
 /// A host's name, followed by the PIN if it is known.

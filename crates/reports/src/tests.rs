@@ -93,6 +93,40 @@ fn a_stay_is_exported_with_its_address_term_and_host_even_if_the_record_is_withh
 }
 
 #[test]
+fn temporary_residents_are_sorted_by_address_and_household_across_pages_in_both_wordings() {
+    let tenants = [
+        ("001090000004", "Số 10 Lê Lợi", 1),
+        ("001090000001", "Số 9 Lê Lợi", 7),
+        ("001090000003", "Số 9 Lê Lợi", 8),
+        ("001090000002", "số 09, Le Loi", 7),
+    ];
+    let scan = v1::ScanPersonsRequest {
+        only: "temporary".to_owned(),
+        ..Default::default()
+    };
+    for wording in [Wording::Keys, Wording::Vietnamese] {
+        let file = NamedTempFile::new().unwrap();
+        let mut export = Export::new(Format::Csv, wording, &scan, file).unwrap();
+        for (pin, detail, household) in tenants {
+            let mut tenant = resident(pin, "", Relation::Child, "");
+            tenant.residence.get_or_insert_default().household_id = household;
+            let mut stay = v1::Stay::default();
+            detail.clone_into(&mut stay.place.get_or_insert_default().detail);
+            let page = v1::ScanPersonsResponse {
+                persons: vec![tenant],
+                stays: vec![stay],
+                ..Default::default()
+            };
+            export.add(&page).unwrap();
+        }
+        let file = export.finish(0).unwrap();
+        let text = std::io::read_to_string(file.reopen().unwrap()).unwrap();
+        let positions = (1..=4).map(|serial| text.find(&format!("00109000000{serial}")).unwrap());
+        assert!(positions.is_sorted(), "{text}");
+    }
+}
+
+#[test]
 fn a_csv_list_has_heads_first_and_no_formulas() {
     let file = residents(Format::Csv);
     let rows = csv::Reader::from_path(file.path())

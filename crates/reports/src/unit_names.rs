@@ -5,8 +5,8 @@ use std::collections::{BTreeSet, HashMap};
 use banyan_domain::AreaCode;
 use banyan_wire::v1;
 
-use crate::row::Dated;
-use crate::{Source, Wording};
+use crate::row::{self, Dated};
+use crate::{Source, Wording, stays};
 
 /// The most places that a node names in one answer.
 const PLACES_MAX: usize = 1000;
@@ -16,10 +16,22 @@ const KEPT_MAX: usize = 50_000;
 /// The codes of a place, and the day on which it was recorded.
 type Key = ([String; 3], Option<[u32; 3]>);
 
+/// The units of the places in a list, each asked for once.
 #[derive(Default)]
-pub(crate) struct UnitNames(HashMap<Key, v1::PlaceUnits>);
+pub struct UnitNames(HashMap<Key, v1::PlaceUnits>);
 
 impl UnitNames {
+    /// Asks for the units that the persons and temporary residences of a page name.
+    pub async fn learn_page<S: Source>(
+        &mut self,
+        source: &S,
+        page: &v1::ScanPersonsResponse,
+    ) -> Result<(), S::Error> {
+        let mut places = Vec::from_iter(page.persons.iter().flat_map(row::places));
+        places.extend(page.stays.iter().map(stays::place));
+        self.learn_places(source, &places).await
+    }
+
     /// Asks for the units that are not known yet. Only their codes are sent.
     pub(crate) async fn learn_places<S: Source>(
         &mut self,

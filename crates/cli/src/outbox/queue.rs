@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::person::record;
+use crate::residence::guests::Notified;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
@@ -54,8 +55,8 @@ impl Queue {
             key: Some(key),
             ..*write
         };
-        let result = write::submit(global, &write, command).await;
-        result.map_err(|failure| match failure.exit {
+        let guests = Notified::of(global, &command);
+        let advise = |failure: Failure| match failure.exit {
             Exit::Unavailable | Exit::OutcomeUnknown if !write.dry_run => {
                 failure.with_next(format!(
                     "banyan COMMAND --queue --key {} ...   # a registrar's node can send it later",
@@ -63,7 +64,14 @@ impl Queue {
                 ))
             }
             _ => failure,
-        })
+        };
+        let (session, _, outcome) = write::decide(global, &write, command)
+            .await
+            .map_err(advise)?;
+        let exit = write::report(global, &write, &key, &outcome).map_err(advise)?;
+        let saved = (!write.dry_run).then_some(&outcome);
+        guests.print(&session, saved).await;
+        Ok(exit)
     }
 
     async fn send(
@@ -81,6 +89,7 @@ impl Queue {
             first: session.node.clone(),
             deadline: None,
         };
+        let guests = Notified::of(global, &command);
         let client = &session.client;
         let result = match write.is_retry() {
             true => client.resubmit_or_queue(key, command, &options).await,
@@ -89,6 +98,8 @@ impl Queue {
         match result {
             Ok(SubmittedOrQueued::Submitted(it)) => {
                 let exit = write::report(global, write, &key, &it.outcome)?;
+                let saved = (!write.dry_run).then_some(&it.outcome);
+                guests.print(&session, saved).await;
                 if write.dry_run {
                     note(
                         "If the node is cut off, it would be queued, and the centre would decide later.",
@@ -100,7 +111,9 @@ impl Queue {
                 Ok(exit)
             }
             Ok(SubmittedOrQueued::Queued { item, .. }) => {
-                report(global, &session, &item, uuid_of(&key), slip).await
+                let exit = report(global, &session, &item, uuid_of(&key), slip).await?;
+                guests.print(&session, None).await;
+                Ok(exit)
             }
             Ok(_) => Err(Failure::new(Exit::Fault, "the node's response is unknown")),
             Err(error) if error.is_retryable() && !error.outcome_is_unknown() => {

@@ -4,6 +4,7 @@ mod correct;
 pub(crate) mod export;
 pub(crate) mod find;
 pub(crate) mod import;
+mod listing;
 pub(crate) mod pin;
 pub(crate) mod record;
 mod source;
@@ -18,6 +19,7 @@ use serde::Serialize;
 use crate::civil::birth::PLACES;
 use crate::person::correct::Correct;
 use crate::person::find::Find;
+use crate::person::listing::Listing;
 use crate::shell::as_of;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -375,7 +377,8 @@ async fn compare(
     Ok(())
 }
 
-/// Shows page after page as they come. A failure in between leaves what was shown, and says so by its exit code.
+/// Shows pages as they come, except in a [`Listing`]. A failure in between leaves what was shown,
+/// and says so by its exit code.
 async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
     let request = v1::ScanPersonsRequest {
         province: arguments.province.unwrap_or_default(),
@@ -391,15 +394,17 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
         import_id: arguments.import.unwrap_or_default(),
         page_size: arguments.page_size,
         inferred: global.output().json,
+        place_dates: arguments.temporary && !global.output().json,
         consistency: Some(arguments.read.freshness.consistency(false)?),
         purpose: arguments.read.purpose,
         ..arguments.stays.request()?
     };
     let session = Session::open(global, Usual::Nobody)?;
+    let output = global.output();
+    let mut listing = Listing::of(&request).filter(|_| !output.json && !arguments.findings);
     let mut scan = session
         .client
         .scan_persons(session.node.as_deref(), request);
-    let output = global.output();
     let mut count = 0;
     let mut as_of = None;
     while let Some(page) = scan.next().await? {
@@ -426,11 +431,14 @@ async fn scan(global: &Global, arguments: Scan) -> Result<Exit, Failure> {
                 lines.collect::<Vec<_>>().join("\n")
             });
             put(&record::list_with(&page.persons, "findings", findings));
-        } else if !page.stays.is_empty() {
-            put(&temporary::list(&session, &page).await);
+        } else if let Some(listing) = &mut listing {
+            Box::pin(listing.add(&session, &page)).await?;
         } else if !page.persons.is_empty() {
             put(&record::list(&page.persons));
         }
+    }
+    if let Some(listing) = listing {
+        listing.finish();
     }
     if !output.json {
         put(&format!(

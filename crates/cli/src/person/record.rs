@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::shell::moment;
-use crate::shell::output::{card_table, table, text_of};
+use crate::shell::output::{bare_table, card_table, table, text_of};
 use crate::units::names::Named;
 use banyan_wire::json::{date, full_name, word};
 
@@ -325,24 +325,37 @@ pub(crate) fn list_with(
     header: &str,
     column: impl Iterator<Item = String>,
 ) -> String {
-    let mut table = table(["number (PIN)", "name", "born", "sex", "status", header]);
+    let mut table = bare_table();
+    table.set_header(IDENTITY.into_iter().chain([header]).collect::<Vec<_>>());
     for (person, last) in persons.iter().zip(column) {
-        let data = person.data.as_ref();
-        table.add_row([
-            called(person),
-            data.and_then(|data| data.name.as_ref())
-                .map(full_name)
-                .unwrap_or_default(),
-            data.and_then(|data| data.birth_date.as_ref())
-                .map(date)
-                .unwrap_or_default(),
-            data.map(|data| word(data.sex().as_str_name(), "SEX_"))
-                .unwrap_or_default(),
-            word(person.life_status().as_str_name(), "LIFE_STATUS_"),
-            last,
-        ]);
+        table.add_row(
+            identity(person)
+                .into_iter()
+                .chain([last])
+                .collect::<Vec<_>>(),
+        );
     }
     text_of(&table)
+}
+
+/// The headings of the cells of [`identity`].
+pub(crate) const IDENTITY: [&str; 5] = ["number (PIN)", "name", "born", "sex", "status"];
+
+/// The cells that describe a person in a list.
+pub(crate) fn identity(person: &v1::PersonVersion) -> [String; 5] {
+    let data = person.data.as_ref();
+    [
+        called(person),
+        data.and_then(|data| data.name.as_ref())
+            .map(full_name)
+            .unwrap_or_default(),
+        data.and_then(|data| data.birth_date.as_ref())
+            .map(date)
+            .unwrap_or_default(),
+        data.map(|data| word(data.sex().as_str_name(), "SEX_"))
+            .unwrap_or_default(),
+        word(person.life_status().as_str_name(), "LIFE_STATUS_"),
+    ]
 }
 
 /// Versions of one record, one line each.

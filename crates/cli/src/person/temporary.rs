@@ -1,15 +1,10 @@
-//! The register of temporary residents: the flags that choose it, and its table.
+//! The register of temporary residents: the flags that choose it.
 
-use banyan_wire::json::{date, full_name};
 use banyan_wire::v1;
 use clap::Args;
 
-use super::record::called;
 use crate::shell::failure::Failure;
 use crate::shell::input::Faults;
-use crate::shell::output::{table, text_of};
-use crate::shell::session::Session;
-use crate::units::names::Named;
 
 /// For a command that has a `--temporary` flag.
 #[derive(Debug, Args)]
@@ -49,30 +44,4 @@ impl WhichStays {
             ..Default::default()
         })
     }
-}
-
-/// A page of the register, with the persons of one address together.
-pub(super) async fn list(session: &Session, page: &v1::ScanPersonsResponse) -> String {
-    let stays = page.stays.iter();
-    let places = stays.filter_map(|it| Some((it.place.clone()?, it.since)));
-    let units = Named::of_many(session, places.collect()).await;
-    let mut rows = Vec::from_iter(page.persons.iter().zip(&page.stays).map(|(person, stay)| {
-        let place = stay.place.as_ref().map(|it| units.describe(it));
-        (place.unwrap_or_default(), person, stay)
-    }));
-    rows.sort_by(|one, other| one.0.cmp(&other.0));
-    let mut table = table(["number (PIN)", "name", "address", "from", "until", "host"]);
-    for (address, person, stay) in rows {
-        let name = person.data.as_ref().and_then(|it| it.name.as_ref());
-        let host = stay.host.as_ref().map(|it| it.name.clone());
-        table.add_row([
-            called(person),
-            name.map(full_name).unwrap_or_default(),
-            address,
-            stay.since.as_ref().map(date).unwrap_or_default(),
-            stay.until.as_ref().map(date).unwrap_or_default(),
-            host.unwrap_or_default(),
-        ]);
-    }
-    text_of(&table)
 }

@@ -1,10 +1,15 @@
-//! The arguments that name the guests and the host of a short stay.
+//! The guests and the host of a notice: the arguments that name them, and their table.
 
+use banyan_wire::json::date;
 use banyan_wire::{text, v1};
 use clap::Args;
 
+use crate::person::record;
 use crate::shell::failure::Failure;
+use crate::shell::global::Global;
 use crate::shell::input::{Faults, pins};
+use crate::shell::output::{bare_table, put, text_of};
+use crate::shell::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct Guests {
@@ -69,6 +74,81 @@ pub(crate) fn describe(guest: &v1::StayGuest) -> String {
     match &guest.passport {
         Some(it) => format!("{}, passport {} of {}", it.name, it.number, it.country),
         None => guest.pin.clone(),
+    }
+}
+
+/// The headings of the cells of [`of_record`] and [`of_passport`].
+pub(super) const HEADINGS: [&str; 3] = ["name", "born", "PIN or passport"];
+
+pub(super) fn of_record(person: &v1::PersonVersion) -> [String; 3] {
+    let [number, name, born, ..] = record::identity(person);
+    [name, born, number]
+}
+
+pub(super) fn of_passport(passport: &v1::Passport) -> [String; 3] {
+    [
+        passport.name.clone(),
+        passport.birth_date.as_ref().map(date).unwrap_or_default(),
+        format!("{} ({})", passport.number, passport.country),
+    ]
+}
+
+/// The guests to show after a command. Only a notice has any, and JSON output does not name them.
+pub(crate) struct Notified(Vec<v1::StayGuest>);
+
+impl Notified {
+    pub(crate) fn of(global: &Global, command: &v1::Command) -> Self {
+        Self(match &command.kind {
+            Some(v1::command::Kind::NotifyStay(notice)) if !global.output().json => {
+                notice.all_guests()
+            }
+            _ => Vec::new(),
+        })
+    }
+
+    /// Prints the guests, with their stays if the notice is `saved`. The command has succeeded, so
+    /// a failed look-up only leaves names out.
+    pub(crate) async fn print(&self, session: &Session, saved: Option<&v1::Outcome>) {
+        if self.0.is_empty() {
+            return;
+        }
+        let with_pin = self.0.iter().filter(|guest| guest.passport.is_none());
+        let request = v1::GetPersonsRequest {
+            pins: with_pin.map(|guest| guest.pin.clone()).collect(),
+            ..Default::default()
+        };
+        let mut answers = Vec::new();
+        if !request.pins.is_empty() {
+            let read = session.client.get_persons(session.node.as_deref(), request);
+            if let Ok(read) = Box::pin(read).await {
+                answers = read.answer.answers;
+            }
+        }
+        let stays = match saved.and_then(|outcome| outcome.result.as_ref()) {
+            Some(v1::outcome::Result::Accepted(accepted)) => accepted.stays.as_slice(),
+            _ => &[],
+        };
+        put(&format!("\n{}", self.table(&answers, stays)));
+    }
+
+    /// `answers` has one entry for each guest with a PIN, and `stays` one for each guest.
+    fn table(&self, answers: &[v1::PersonAnswer], stays: &[u64]) -> String {
+        let (mut table, mut header) = (bare_table(), Vec::from(HEADINGS));
+        header.extend((!stays.is_empty()).then_some("stay"));
+        table.set_header(header);
+        let mut answers = answers.iter();
+        for (row, guest) in self.0.iter().enumerate() {
+            let mut cells = Vec::from(match &guest.passport {
+                Some(passport) => of_passport(passport),
+                None => match answers.next().and_then(|answer| answer.person.as_ref()) {
+                    Some(person) => of_record(person),
+                    None => [String::new(), String::new(), guest.pin.clone()],
+                },
+            });
+            cells.extend(stays.get(row).map(u64::to_string));
+            table.add_row(cells);
+        }
+        text_of(&table)
     }
 }
 

@@ -1,5 +1,6 @@
 //! `banyan residence`: where a person lives, since when, with whom and on what paper; its end; and what the offices of a unit have to look at.
 
+pub(crate) mod guest_list;
 pub(crate) mod guests;
 pub(crate) mod household;
 pub(crate) mod moves;

@@ -3,10 +3,11 @@
 use std::io::BufRead;
 
 use banyan_domain::AbsenceCase;
+use banyan_reports::UNNUMBERED;
 use banyan_wire::v1::{self, command::Kind};
-use clap::{Args, Subcommand};
+use clap::{Arg, Args, Subcommand};
 
-use super::moves;
+use super::{guest_list, moves};
 use crate::outbox::queue::Queue;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -23,11 +24,21 @@ pub(crate) enum Stay {
     /// Deregister a temporary residence
     End(EndStay),
     /// Record the notification of a short stay (fewer than 30 days) for up to 50 guests
+    #[command(mut_arg("document", unnumbered))]
     Notify(Notify),
+    /// List the guests that hosts have reported in a unit
+    List(guest_list::List),
     /// Change the last day of a short stay
+    #[command(mut_arg("document", unnumbered))]
     Amend(Amend),
     /// Withdraw the notification of a short stay
+    #[command(mut_arg("document", unnumbered))]
     Withdraw(Withdraw),
+}
+
+/// A host gives notice by telephone or in person, usually without a numbered paper.
+fn unnumbered(document: Arg) -> Arg {
+    document.required(false).default_value(UNNUMBERED)
 }
 
 #[derive(Debug, Subcommand)]
@@ -150,7 +161,7 @@ pub(crate) struct Withdraw {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN", required_unless_present = "visitor")]
     pin: Option<String>,
-    /// Stay number, as shown by `stay notify` and `residence get`
+    /// Stay number, as shown by `stay notify`, `stay list` and `residence get`
     #[arg(value_name = "STAY", required_unless_present = "visitor")]
     stay: Option<u64>,
     /// Stay number of a guest who has only a passport, instead of PIN and STAY
@@ -177,6 +188,7 @@ pub(crate) async fn stay(global: &Global, command: Stay) -> Result<Exit, Failure
         Stay::Register(register) => register.send(global).await,
         Stay::End(end) => end.send(global).await,
         Stay::Notify(notify) => notify.send(global).await,
+        Stay::List(list) => Box::pin(list.run(global)).await,
         Stay::Amend(amend) => {
             let mut faults = Faults::default();
             let until = faults.date("--until", &amend.until);

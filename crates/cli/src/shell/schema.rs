@@ -61,6 +61,7 @@ const ROWS: &[Row] = rows! {
     "birth register, death register, stay notify, absence declare"
         => json::Accepted, outbox::queue::Shape;
     "stay register" => json::Accepted, outbox::queue::Shape, moves::Saved;
+    "stay list" => residence::guest_list::Page;
     "residence get" => residence::One;
     "residence due" => residence::Page;
     "move request|confirm|refuse|withdraw" => moves::Saved, json::Accepted;

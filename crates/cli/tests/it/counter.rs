@@ -31,6 +31,7 @@ pub(crate) fn a_day_at_the_counter(desk: &Desk) {
     a_child_is_cared_for(&registrar);
     a_household_gets_another_head(&registrar);
     somebody_is_away(&registrar, &officer("registrar@da-nang"));
+    guests_are_named_and_listed(&officer("registrar@da-nang"));
     numbers_are_given(&registrar, &centre);
     a_number_is_replaced(&centre, &reviewer);
     the_history_says_what_changed_and_why(&centre);
@@ -105,6 +106,15 @@ fn a_household_gets_another_head(registrar: &Officer<'_>) {
     let looked = registrar.desk.types(&look).ends_with(0);
     assert!(looked.out.contains("Lô Văn Tâm"), "{looked:?}");
     registrar.enters("household head - --member -:spouse", &[HOA, TAM]);
+    // The head comes first, although the scan returns her on a later page than her husband.
+    let scan = "person scan --unit 16681 --page-size 1 --consistency linearizable";
+    let table = registrar.types(scan, &[]).ends_with(0).out;
+    assert_eq!(table.matches("number (PIN)").count(), 1, "{table}");
+    assert!(
+        has_line(&table, ["head", HOA]) && has_line(&table, ["spouse", TAM]),
+        "{table}"
+    );
+    assert!(table.find(HOA) < table.find(TAM), "{table}");
 
     registrar.enters("residence end - --how settled-abroad", &[TAM]);
     let home = registrar.reads("residence", HOA);
@@ -118,6 +128,16 @@ fn a_household_gets_another_head(registrar: &Officer<'_>) {
 fn somebody_is_away(registrar: &Officer<'_>, host: &Officer<'_>) {
     let months = "--place 48 --from 2026-01-05 --until 2026-06-30";
     registrar.enters(&format!("stay register - {months}"), &[KHANH]);
+    let register = "person scan --unit 48 --temporary --on 2026-02-01 --consistency linearizable";
+    let register = host.types(register, &[]).ends_with(0).out;
+    assert!(
+        has_line(&register, ["born", "sex", "address", "host", "permanent"]),
+        "{register}"
+    );
+    assert!(
+        has_line(&register, [KHANH, "1988-04-05", "2026-06-30"]),
+        "{register}"
+    );
     registrar.enters("stay end -", &[KHANH]);
     registrar.enters(&format!("absence declare - --case duty {months}"), &[KHANH]);
 
@@ -151,6 +171,46 @@ fn somebody_is_away(registrar: &Officer<'_>, host: &Officer<'_>) {
     let residence = &told["residence"];
     assert_eq!(residence.get("short_stays"), None, "{told}");
     assert_eq!(residence.get("absence"), None, "{told}");
+}
+
+/// A host reports guests by telephone, so no paper has a number.
+fn guests_are_named_and_listed(host: &Officer<'_>) {
+    let notify = "stay notify - --passport '20CD67890:FR:Luc Petit' --host 'Hotel Sen' --place 48 \
+                  --arrived '2026-08-01 20:00' --until 2026-08-03 --reason tourism --office CA.40";
+    for notify in [format!("{notify} --dry-run"), notify.to_owned()] {
+        let told = host.types(&notify, &[KHANH]).ends_with(0).out;
+        assert!(has_line(&told, ["Hà Văn Khánh", KHANH]), "{told}");
+        assert!(has_line(&told, ["Luc Petit", "20CD67890"]), "{told}");
+    }
+
+    let list = |more: &str| {
+        let list = format!("stay list --unit 48 --consistency linearizable {more}");
+        host.types(&list, &[]).ends_with(0)
+    };
+    let table = list("--from 2026-08-02 --page-size 1").out;
+    assert_eq!(table.matches("PIN or passport").count(), 1, "{table}");
+    for guest in ["Hà Văn Khánh", "Luc Petit"] {
+        assert!(
+            has_line(&table, [guest, "Hotel Sen", "2026-08-03"]),
+            "{table}"
+        );
+    }
+    assert!(list("--from 2026-08-04").out.contains("\n0 stays."));
+
+    let page = list("--from 2026-07-01 --until 2026-08-01 --json").answer("stay list");
+    assert_eq!(page["persons"][0]["pin"], KHANH, "{page}");
+    assert_eq!(
+        page["visitors"][0]["passport"]["name"], "Luc Petit",
+        "{page}"
+    );
+    let stay = &page["short_stays"][0]["stay"];
+    let withdraw = format!("stay withdraw - {stay} --reason 'did not arrive' --office CA.40");
+    host.types(&withdraw, &[KHANH]).ends_with(0);
+}
+
+fn has_line<const N: usize>(text: &str, cells: [&str; N]) -> bool {
+    text.lines()
+        .any(|line| cells.iter().all(|cell| line.contains(cell)))
 }
 
 /// To one who asks for it, and then to everybody who waits.

@@ -1,13 +1,11 @@
 //! The fields that say on what grounds a command is entered.
 
 use banyan_domain::{CommandName as Name, DeathKind, DocumentKind as Doc};
+use banyan_reports::UNNUMBERED;
 use banyan_wire::v1;
 
 use super::{Field, choices};
 use crate::{Input, Page};
-
-/// What offices write in place of the number of a paper that has none.
-const UNNUMBERED: &str = "Không số";
 
 /// The fields that every command has, limited to the choices that fit it.
 pub(crate) fn source_fields(page: &Page, command: Name, input: &mut Input) -> Vec<Field> {

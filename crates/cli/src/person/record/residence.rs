@@ -127,15 +127,20 @@ fn stay_rows(rows: &mut Rows<'_>, label: &str, stay: Option<&v1::Stay>) {
     }
 }
 
+/// A relation to the head, in the form's own words if it has any.
+pub(crate) fn relation(relation: v1::Relation, words: &str) -> String {
+    match words {
+        "" => word(relation.as_str_name(), "RELATION_").replace('_', " "),
+        words => words.to_owned(),
+    }
+}
+
 fn household_rows(rows: &mut Rows<'_>, residence: &v1::PersonResidence) {
     if let Some(household) = &residence.household {
         rows.row("household", &household.household_id.to_string());
         rows.row("household number", &household.number);
         for member in &household.members {
-            let relation = match member.relation_text.as_str() {
-                "" => word(member.relation().as_str_name(), "RELATION_").replace('_', " "),
-                words => words.to_owned(),
-            };
+            let relation = relation(member.relation(), &member.relation_text);
             let name = member.name.as_ref().map(full_name).unwrap_or_default();
             let source = if member.from_form {
                 ", according to forms"

@@ -1,0 +1,115 @@
+//! A unit's residents or temporary residents as one table, in the order of the exports.
+
+use banyan_reports::{
+    Batch, Households, STAY_COLUMNS, Seat, StayColumn, UnitNames, Wording, stay_cells,
+};
+use banyan_wire::v1;
+
+use super::record;
+use crate::shell::failure::Failure;
+use crate::shell::output::{bare_table, put, text_of};
+use crate::shell::session::Session;
+
+pub(super) struct Listing {
+    scan: v1::ScanPersonsRequest,
+    is_temporary: bool,
+    households: Households,
+    units: UnitNames,
+    batch: Batch,
+}
+
+impl Listing {
+    /// Returns `None` for a scan of anybody else.
+    pub(super) fn of(scan: &v1::ScanPersonsRequest) -> Option<Self> {
+        let is_temporary = scan.only == "temporary";
+        let is_of_residents = !scan.unit.is_empty() && scan.only.is_empty();
+        (is_temporary || is_of_residents).then(|| Self {
+            scan: scan.clone(),
+            is_temporary,
+            households: Households::default(),
+            units: UnitNames::default(),
+            batch: Batch::default(),
+        })
+    }
+
+    /// Adds a page, and prints any batch that it completes.
+    pub(super) async fn add(
+        &mut self,
+        session: &Session,
+        page: &v1::ScanPersonsResponse,
+    ) -> Result<(), Failure> {
+        if self.is_temporary {
+            self.units.learn_page(session, page).await?;
+        } else {
+            for person in &page.persons {
+                self.households.learn(session, person, &self.scan).await?;
+            }
+        }
+        let unknown = v1::Stay::default();
+        for (at, person) in page.persons.iter().enumerate() {
+            let household = self.households.of(person).unwrap_or_default();
+            let seat = Seat::of(person, &household);
+            let (seat, cells) = if self.is_temporary {
+                let stay = page.stays.get(at).unwrap_or(&unknown);
+                let cells = stay_cells(person, stay, &self.units, Wording::Keys);
+                (seat.at(person, stay, &self.units), cells)
+            } else {
+                let relation =
+                    record::residence::relation(household.relation(), &household.relation_text);
+                let mut cells = vec![relation];
+                cells.extend(record::identity(person));
+                cells.push(person.version.to_string());
+                (seat, cells)
+            };
+            let complete = self.batch.push(seat, cells);
+            self.print(complete);
+        }
+        Ok(())
+    }
+
+    /// Prints the remaining rows.
+    pub(super) fn finish(mut self) {
+        let rest = self.batch.take();
+        self.print(rest);
+    }
+
+    fn print(&self, rows: Vec<(Seat, Vec<String>)>) {
+        if rows.is_empty() {
+            return;
+        }
+        let mut table = bare_table();
+        if self.is_temporary {
+            table.set_header(STAY_COLUMNS.map(|(column, _)| heading(column)));
+        } else {
+            table.set_header(
+                [
+                    &["household", "relation"][..],
+                    &record::IDENTITY,
+                    &["version"],
+                ]
+                .concat(),
+            );
+        }
+        for (seat, mut cells) in rows {
+            if !self.is_temporary {
+                cells.insert(0, seat.household_label());
+            }
+            table.add_row(cells);
+        }
+        put(&text_of(&table));
+    }
+}
+
+const fn heading(column: StayColumn) -> &'static str {
+    match column {
+        StayColumn::Name => "name",
+        StayColumn::Pin => "number (PIN)",
+        StayColumn::BirthDate => "born",
+        StayColumn::Sex => "sex",
+        StayColumn::Address => "address",
+        StayColumn::From => "from",
+        StayColumn::Until => "until",
+        StayColumn::Host => "host",
+        StayColumn::Home => "permanent residence",
+    }
+}
