@@ -224,6 +224,8 @@ features! {
     CitedCertificates: RELEASE_0_5, Migration;
     /// An office corrects a registered street address or relation without a move.
     ResidenceCorrections: RELEASE_0_5, Enabled;
+    /// A new or corrected form joins a household whose head an office has registered.
+    FormsJoinRegistered: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

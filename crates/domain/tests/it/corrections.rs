@@ -74,6 +74,37 @@ fn a_relation_is_corrected_unless_the_records_contradict_it() {
 }
 
 #[test]
+fn a_member_who_returns_to_a_household_has_the_relation_on_their_form() {
+    let seat = |words: &str| format!("household: {words}; head: Cao Văn Bình");
+    let corrected = |words: &str| format!("CorrectPerson; pin: #2; {}", seat(words));
+    let relation = |registry: &Registry| {
+        let household = registry.view.household(HouseholdId(1)).unwrap().unwrap();
+        Some(household.members.get(1)?.to_head.relation())
+    };
+    for steps in [
+        vec![String::from("RevertEvent; pin: #2; event: CorrectPerson")],
+        vec![corrected("11 SIBLING")],
+        // With a wrong number, the member has no household in between.
+        vec![corrected("99 CO_TENANT"), corrected("11 SIBLING")],
+    ] {
+        let mut registry = Registry::at(FeatureLevel::RELEASE_0_5);
+        for form in [
+            String::from("name: Cao Văn Bình; sex: MALE; born: 1970; household: 11 HEAD"),
+            format!("name: Cao Thị Dung; born: 1975; {}", seat("11 SIBLING")),
+        ] {
+            let line = format!("RegisterPerson; {form}; lives-at: 40/412/16666/Số 51");
+            registry.step(&line, ACCEPTED);
+        }
+        registry.step("CorrectPerson; pin: #2; relation: CO_TENANT", ACCEPTED);
+        assert_eq!(relation(&registry), Some(Relation::CoTenant));
+        for step in &steps {
+            registry.step(step, ACCEPTED);
+        }
+        assert_eq!(relation(&registry), Some(Relation::Sibling), "{steps:?}");
+    }
+}
+
+#[test]
 fn a_wrong_father_is_replaced_only_from_a_document_that_names_the_parents() {
     let mut registry = family(FeatureLevel::RELEASE_0_5);
     let is_father = |registry: &Registry, id| {

@@ -103,6 +103,70 @@ fn a_free_number_can_be_given_and_taken_back() {
 }
 
 #[test]
+fn a_carried_number_must_be_free_at_the_new_address() {
+    let form = "RegisterPerson; name: Vi Thị Năm; born: 1971; household: 011 HEAD";
+    for command in [
+        MOVE,
+        "RequestMove; members: #1 HEAD, #2 CHILD; place: 40/412",
+    ] {
+        let mut registry = hamlet(FeatureLevel::LATEST);
+        registry.step(&format!("{form}; lives-at: 40/412/16663/Xóm 6"), "accepted");
+        let moves = format!("{command}/16663/Xóm 6");
+        for line in [moves.clone(), format!("{moves}; number: 11")] {
+            registry.step(&line, "RESIDENCE_REFUSED");
+        }
+        registry.step(&format!("{moves}; number: 13"), "accepted");
+        assert_eq!(numbers(&registry), ["13", "13"]);
+    }
+
+    // A clash that forms have made stops neither a new head nor a move.
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    registry.step(&format!("{form}; lives-at: 40/412/16663"), "accepted");
+    registry.step("ChangeHead; pin: #1; members: #2 CHILD", "accepted");
+    registry.step(&format!("{MOVE}/16663/Xóm 6"), "accepted");
+    assert_eq!(numbers(&registry), ["11", "11"]);
+}
+
+#[test]
+fn a_new_form_joins_the_registered_household_with_its_number_and_head() {
+    let home = "lives-at: 40/412/16663/Xóm 6";
+    let elsewhere = "lives-at: 40/412/16663/Xóm 7";
+    let moves = format!("{MOVE}/16663/Xóm 6; on: 2026-03-01");
+    let numbered = "ChangeHead; pin: #1; members: #2 CHILD; on: 2026-04-01; number: 21";
+    for (events, number) in [
+        (vec![moves.clone()], "11"),
+        (vec![format!("{moves}; number: 31")], "31"),
+        (vec![moves.clone(), numbered.to_owned()], "21"),
+    ] {
+        for (stated, head, place, issued, joins) in [
+            (number, "Hồ Văn Bính", home, "2026-06-01", true),
+            (number, "Hồ Văn Bính #1", home, "2026-06-01", true),
+            (number, "Hồ Văn Bính #3", home, "2026-06-01", false),
+            (number, "Hồ Thị Ba", home, "2026-06-01", false),
+            ("99", "Hồ Văn Bính", home, "2026-06-01", false),
+            (number, "Hồ Văn Bính", elsewhere, "2026-06-01", false),
+            (number, "Hồ Văn Bính", home, "2026-02-01", false),
+        ] {
+            let mut registry = hamlet(FeatureLevel::LATEST);
+            for event in &events {
+                registry.step(event, "accepted");
+            }
+            let form = format!(
+                "RegisterPerson; name: Hồ Thị Sáu; born: 1995; issued: {issued}; {place}; \
+                 household: 0{stated} CO_TENANT; head: {head}"
+            );
+            registry.step(&form, "accepted");
+            let [ours, theirs] = [4, 1].map(|id| registry.record(id).residence?.household());
+            assert_eq!(ours == theirs, joins, "{form}");
+            let (member, tasks) = (registry.record(4), registry.view.tasks());
+            let has_task = tasks.iter().any(|(_, whose)| *whose == member.person);
+            assert_eq!(has_task, !joins, "{form}");
+            assert_eq!(has_drifted(&registry.view, &member), Ok(false));
+        }
+    }
+}
+
+#[test]
 fn correcting_the_heads_form_renumbers_the_household() {
     let mut registry = hamlet(FeatureLevel::LATEST);
     registry.step("CorrectPerson; pin: #1; household: 21 HEAD", "accepted");

@@ -97,6 +97,40 @@ fn a_member_has_a_task_until_joining_or_dying() {
 }
 
 #[test]
+fn a_member_with_a_wrong_pin_of_the_head_is_placed_from_the_record() {
+    let stranger = "RegisterPerson; name: Lê Thị Tư; born: 1970";
+    let correction = "CorrectPerson; pin: #2; household: 7 CHILD; head: Hồ Văn Bính";
+    let moves = format!("RegisterHousehold; pin: #1; place: 40/412/{HOME}; on: 2026-03-01");
+    for is_registered in [false, true] {
+        for remedy in [
+            correction,
+            &format!("{correction} #1"),
+            "JoinHousehold; pin: #2; with: #1; relation: CHILD",
+        ] {
+            let mut registry = Registry::at(FeatureLevel::LATEST);
+            registry.step(&head("7", HOME), "accepted");
+            if is_registered {
+                registry.step(&moves, "accepted");
+            }
+            // At first nobody has the PIN, and then another person does.
+            registry.step(&format!("{} 040060700201", child("7", HOME)), "accepted");
+            assert!(has_task(&registry, TaskKind::HeadNotFound));
+            let mut other = registry.clone();
+            other.step(stranger, "accepted");
+            other.step(&format!("{correction} #3"), "accepted");
+            assert!(has_task(&other, TaskKind::FormsDisagree));
+
+            for mut registry in [registry, other] {
+                registry.step(remedy, "accepted");
+                assert!(is_joined(&registry), "{remedy}");
+                assert!(!has_task(&registry, TaskKind::HeadNotFound), "{remedy}");
+                assert!(!has_task(&registry, TaskKind::FormsDisagree), "{remedy}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_decimal_point_does_not_multiply_a_number_by_ten() {
     let forms = [head("101.0", HOME), child("1010", HOME)];
     assert!(!is_joined(&entered(FeatureLevel::LATEST, forms.each_ref())));

@@ -20,6 +20,7 @@ mod neighbours;
 mod numbers;
 mod origin;
 mod parents;
+mod registered;
 mod relations;
 pub(crate) mod waiting;
 

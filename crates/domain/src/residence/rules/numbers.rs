@@ -40,33 +40,61 @@ pub(crate) fn kept(
     Ok(left.number.filter(|_| is_kept))
 }
 
-/// Whether `persons` may give their household at `place` this number. Lists count from 1 in each
-/// hamlet, so a short number is taken only at the same address.
+fn is_short(number: &HouseholdNumber) -> bool {
+    let number = canonical(number.as_str());
+    number.parse::<u16>().is_ok_and(|value| value < 1_000)
+}
+
+fn is_same(one: &HouseholdNumber, other: &HouseholdNumber) -> bool {
+    canonical(one.as_str()) == canonical(other.as_str())
+}
+
+/// Whether a number at `place` means this household. Lists count from 1 in each hamlet, so a short
+/// number does so only at the same address.
+pub(crate) fn means(
+    units: UnitsOn<'_>,
+    number: &HouseholdNumber,
+    place: &Place,
+    household: &HouseholdVersion,
+) -> bool {
+    household.number.iter().any(|own| is_same(own, number))
+        && units.is_same_commune(&household.place, place)
+        && (!is_short(number) || streets_agree(&household.place, place))
+}
+
+/// Whether the household of `persons` may have the `given` number at `place`, or else the one that
+/// it carries there. A clash that it has at its present address does not count.
 pub(crate) fn is_free(
     work: &Work<'_>,
     given: Option<&HouseholdNumber>,
     persons: &[PersonVersion],
     place: &Place,
 ) -> Result<bool, ViewFault> {
-    let Some((given, head)) = given.zip(persons.first()) else {
+    let kept = kept(work, persons, place)?;
+    let Some((number, head)) = given.or(kept.as_ref()).zip(persons.first()) else {
         return Ok(true);
     };
-    let number = canonical(given.as_str());
-    let is_same = |other: &HouseholdNumber| canonical(other.as_str()) == number;
-    if kept(work, persons, place)?.as_ref().is_some_and(is_same) {
+    let is_kept = kept.iter().any(|own| is_same(own, number));
+    let home = head.household().filter(|_| is_kept);
+    let left = home.map(|id| work.household(id)).transpose()?;
+    if left
+        .iter()
+        .any(|left| !is_short(number) || left.place == *place)
+    {
         return Ok(true);
     }
-    let is_short = number.parse::<u16>().is_ok_and(|it| it < 1_000);
     let stays = |member: &Member| persons.iter().all(|it| it.person != member.person);
-    for person in holders(work, given, head, place)? {
+    let mut holders = heads_by_form(work, number, head, place)?;
+    holders.extend(registered_with(work, number, place)?);
+    for person in holders {
         let Some(id) = work.record(person)?.household() else {
             continue;
         };
         let other = work.household(id)?;
-        if other.number.as_ref().is_some_and(is_same)
-            && other.living().any(stays)
-            && work.units.is_same_commune(&other.place, place)
-            && (!is_short || streets_agree(&other.place, place))
+        let clashes_at = |place: &Place| means(work.units, number, place, &other);
+        if other.living().any(stays)
+            && clashes_at(place)
+            && !left.iter().any(|left| clashes_at(&left.place))
         {
             return Ok(false);
         }
@@ -74,8 +102,22 @@ pub(crate) fn is_free(
     Ok(true)
 }
 
-/// Those who have had a number in the ward, as a head by their form or registered by an office.
-fn holders(
+/// Those whom an office has registered with a number, under any code of the ward.
+pub(crate) fn registered_with(
+    work: &Work<'_>,
+    number: &HouseholdNumber,
+    place: &Place,
+) -> Result<Vec<PersonId>, ViewFault> {
+    let mut persons = Vec::new();
+    for ward in other_ward_codes(work, place).into_iter().chain(place.ward) {
+        let term = registered::term(ward, number.as_str());
+        persons.extend(work.candidates(&term, Search::Supplementary)?);
+    }
+    Ok(persons)
+}
+
+/// Those whose forms have claimed to head a household with a number, under any code of the ward.
+fn heads_by_form(
     work: &Work<'_>,
     number: &HouseholdNumber,
     head: &PersonVersion,
@@ -84,13 +126,11 @@ fn holders(
     let mut form = head.data.as_ref().clone();
     form.household = RelationToHead::HEAD.in_household(Some(number), None, Vec::new());
     form.permanent_residence.clone_from(place);
-    let (mut unchanged, mut holders) = (Change::default(), Vec::new());
+    let (mut unchanged, mut heads) = (Change::default(), Vec::new());
     let family = Family::new(work, &mut unchanged);
     for ward in other_ward_codes(work, place).into_iter().chain(place.ward) {
         form.permanent_residence.ward = Some(ward);
-        holders.extend(family.stored_heads(&form)?);
-        let term = registered::term(ward, number.as_str());
-        holders.extend(work.candidates(&term, Search::Supplementary)?);
+        heads.extend(family.stored_heads(&form)?);
     }
-    Ok(holders)
+    Ok(heads)
 }

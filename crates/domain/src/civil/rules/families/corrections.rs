@@ -1,5 +1,7 @@
 //! Carries a correction of registered facts to the household and to a wrongly linked parent.
 
+use std::sync::Arc;
+
 use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::person::rules::registered::wrong_parents;
@@ -62,24 +64,25 @@ impl<'a> Family<'a> {
         Ok(())
     }
 
-    /// Gives a member who returns to their seat the relation that their form states again. The
-    /// seat still has the one that is being corrected or taken back.
+    /// Gives a member who returns to a household the relation that their form states, unless the
+    /// form names an earlier head. Their last seat may have the one that is being corrected.
     pub(super) fn follow_stated_relation(&mut self, at: At) -> Result<(), ViewFault> {
-        let staged = &self.change.records[at];
-        let stated = |data: &PersonData| {
-            let form = data.household.as_ref().filter(|it| it.head().is_some());
-            form.map(RelationToHead::stated)
-        };
+        let data = Arc::clone(&self.after(at).data);
         if at == 0
             && self.work.has(Feature::ResidenceCorrections)
-            && let Some(before) = &staged.before
-            && before.household() == staged.after.household()
-            && let Some((old, new)) = stated(&before.data).zip(stated(&staged.after.data))
-            && old != new
+            && let Some(id) = self.after(at).household()
+            && let Some(stated) = &data.household
+            && let Some(named) = stated.head()
         {
+            if let Some(head) = self.change.households.of(self.work, id)?.last_head() {
+                let head = self.resolve(head)?;
+                if !self.refers(named, head)? {
+                    return Ok(());
+                }
+            }
             let seat = self.seat_of_subject()?;
             if let Some(seat) = seat.filter(|it| it.to_head != RelationToHead::HEAD) {
-                (seat.to_head, seat.entered) = (new, None);
+                (seat.to_head, seat.entered) = (RelationToHead::stated(stated), None);
             }
         }
         Ok(())

@@ -72,7 +72,10 @@ impl Family<'_> {
             (None, Some(_)) if data.permanent_residence.is_empty() => {
                 self.flag(at, FindingCode::HouseholdAddressDiffers, ADDRESS);
             }
-            (None, Some(stated)) if let Some(head) = stated.head() => self.join_head(at, head)?,
+            (None, Some(stated)) if let Some(head) = stated.head() => {
+                self.join_head(at, head)?;
+                self.join_registered(at, head)?;
+            }
             (Some(Residence::Registered { .. }), Some(stated))
                 if let Some(named) = stated.head()
                     && self.fits_two_households(at, named)? =>
@@ -596,7 +599,7 @@ impl Family<'_> {
             && household.members.len() < 2 * HOUSEHOLD_MEMBERS_MAX)
     }
 
-    fn seat(&mut self, at: At, household: HouseholdId) -> Result<(), ViewFault> {
+    pub(super) fn seat(&mut self, at: At, household: HouseholdId) -> Result<(), ViewFault> {
         let since = self.address_date(at)?;
         let after = &mut self.change.records[at].after;
         let Some(to_head) = after.data.household.as_ref().map(RelationToHead::stated) else {
@@ -786,7 +789,7 @@ impl Family<'_> {
             && (units(one) == units(other) || self.work.units.is_same_commune(one, other))
     }
 
-    fn address_date(&self, at: At) -> Result<CalendarDate, ViewFault> {
+    pub(super) fn address_date(&self, at: At) -> Result<CalendarDate, ViewFault> {
         self.stated_on(at, |one, other| {
             one.permanent_residence == other.permanent_residence
         })
