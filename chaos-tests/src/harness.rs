@@ -16,7 +16,7 @@ use banyan_drill::load::workload::{self, Mix, Workload};
 use banyan_drill::observer::Observer;
 use banyan_drill::{checks::checker::Verdict, checks::digest::Comparison};
 use banyan_import::pipeline as import;
-use rand::RngCore;
+use rand::Rng;
 use tokio::task::JoinHandle;
 
 /// How long nodes may take to come back and catch up.

@@ -18,9 +18,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use fuser::{
-    BackgroundSession, BsdFileFlags, Errno, FileHandle, Filesystem, FopenFlags, Generation,
-    INodeNo, LockOwner, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory,
-    ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow, WriteFlags,
+    BackgroundSession, Errno, FallocateFlags, FileHandle, Filesystem, FopenFlags, Generation,
+    INodeNo, LockOwner, Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
+    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request,
+    SecurityContext, SetAttr, WriteFlags,
 };
 use nix::mount::{MntFlags, umount2};
 
@@ -38,10 +39,6 @@ pub use mount_error::MountError;
 pub const SOURCE: &str = "banyan-lossy";
 /// What `statfs` tells: 64 GiB free, so that checks of free space pass.
 const BLOCKS_TOLD: u64 = 16 * 1024 * 1024;
-/// `fallocate` flag: reserve space, leave the size.
-const KEEP_SIZE: i32 = 0x01;
-/// `fallocate` flag: give space back; reads as zeros.
-const PUNCH_HOLE: i32 = 0x02;
 
 /// A mounted lossy file system; unmounts when dropped.
 pub struct LossyFs {
@@ -182,24 +179,17 @@ impl Filesystem for Adapter {
         &self,
         _req: &Request,
         ino: INodeNo,
-        mode: Option<u32>,
-        uid: Option<u32>,
-        gid: Option<u32>,
-        size: Option<u64>,
-        _atime: Option<TimeOrNow>,
-        _mtime: Option<TimeOrNow>,
-        _ctime: Option<SystemTime>,
+        changes: SetAttr,
         _fh: Option<FileHandle>,
-        _crtime: Option<SystemTime>,
-        _chgtime: Option<SystemTime>,
-        _bkuptime: Option<SystemTime>,
-        _flags: Option<BsdFileFlags>,
+        _kill_suid_gid: bool,
         reply: ReplyAttr,
     ) {
         let mut disk = self.disk();
-        let sized = size.map_or(Ok(()), |size| disk.set_size(ino.0, size, now()));
-        let mode = mode.map(|mode| (mode & 0o7777) as u16);
-        let changed = sized.and_then(|()| disk.set_owner(ino.0, mode, uid, gid));
+        let sized = changes
+            .size
+            .map_or(Ok(()), |size| disk.set_size(ino.0, size, now()));
+        let mode = changes.mode.map(|mode| mode.bits());
+        let changed = sized.and_then(|()| disk.set_owner(ino.0, mode, changes.uid, changes.gid));
         match changed.and_then(|()| disk.attributes(ino.0)) {
             Ok(found) => reply.attr(&ATTRIBUTES_VALID, &file_attributes(found)),
             Err(refusal) => reply.error(errno(refusal)),
@@ -208,16 +198,18 @@ impl Filesystem for Adapter {
 
     fn mkdir(
         &self,
-        req: &Request,
+        _req: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        mode: Mode,
+        umask: Mode,
+        owner: Owner,
+        _security_contexts: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let made = self
             .disk()
-            .make_directory(parent.0, name, maker(req, mode, umask), now());
+            .make_directory(parent.0, name, maker(owner, mode, umask), now());
         answer_entry(reply, made);
     }
 
@@ -237,6 +229,7 @@ impl Filesystem for Adapter {
         newparent: INodeNo,
         newname: &OsStr,
         flags: RenameFlags,
+        _owner: Option<Owner>,
         reply: ReplyEmpty,
     ) {
         if flags.contains(RenameFlags::RENAME_EXCHANGE) {
@@ -263,17 +256,20 @@ impl Filesystem for Adapter {
 
     fn create(
         &self,
-        req: &Request,
+        _req: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
-        _flags: i32,
+        mode: Mode,
+        umask: Mode,
+        _flags: OpenFlags,
+        _kill_suid_gid: bool,
+        owner: Owner,
+        _security_contexts: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let mut disk = self.disk();
         let made = disk
-            .make_file(parent.0, name, maker(req, mode, umask), now())
+            .make_file(parent.0, name, maker(owner, mode, umask), now())
             .and_then(|made| disk.opened(made.inode).map(|()| made));
         match made {
             Ok(made) => reply.created(
@@ -287,7 +283,14 @@ impl Filesystem for Adapter {
         }
     }
 
-    fn open(&self, _req: &Request, ino: INodeNo, _flags: OpenFlags, reply: ReplyOpen) {
+    fn open(
+        &self,
+        _req: &Request,
+        ino: INodeNo,
+        _flags: OpenFlags,
+        _kill_suid_gid: bool,
+        reply: ReplyOpen,
+    ) {
         match self.disk().opened(ino.0) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::empty()),
             Err(refusal) => reply.error(errno(refusal)),
@@ -427,7 +430,7 @@ impl Filesystem for Adapter {
         _fh: FileHandle,
         offset: u64,
         length: u64,
-        mode: i32,
+        mode: FallocateFlags,
         reply: ReplyEmpty,
     ) {
         let mut disk = self.disk();
@@ -435,7 +438,7 @@ impl Filesystem for Adapter {
             Ok(found) => found.size,
             Err(refusal) => return reply.error(errno(refusal)),
         };
-        let result = if mode & PUNCH_HOLE != 0 {
+        let result = if mode.contains(FallocateFlags::FALLOC_FL_PUNCH_HOLE) {
             let end = offset.saturating_add(length).min(size);
             let zeros = vec![0; usize::try_from(end.saturating_sub(offset)).unwrap_or(0)];
             if zeros.is_empty() {
@@ -443,7 +446,9 @@ impl Filesystem for Adapter {
             } else {
                 disk.write(ino.0, offset, &zeros, now())
             }
-        } else if mode & KEEP_SIZE == 0 && offset.saturating_add(length) > size {
+        } else if !mode.contains(FallocateFlags::FALLOC_FL_KEEP_SIZE)
+            && offset.saturating_add(length) > size
+        {
             disk.set_size(ino.0, offset + length, now())
         } else {
             Ok(())

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use fuser::{Errno, FileAttr, FileType, Generation, INodeNo, ReplyEmpty, ReplyEntry, Request};
+use fuser::{Errno, FileAttr, FileType, Generation, INodeNo, Mode, Owner, ReplyEmpty, ReplyEntry};
 
 use super::disk::{Attributes, Maker, Refusal};
 
@@ -51,11 +51,11 @@ pub(super) fn file_attributes(found: Attributes) -> FileAttr {
     }
 }
 
-pub(super) fn maker(request: &Request, mode: u32, umask: u32) -> Maker {
+pub(super) fn maker(owner: Owner, mode: Mode, umask: Mode) -> Maker {
     Maker {
-        mode: ((mode & !umask) & 0o7777) as u16,
-        uid: request.uid(),
-        gid: request.gid(),
+        mode: mode.difference(umask).bits(),
+        uid: owner.uid,
+        gid: owner.gid,
     }
 }
 

@@ -19,7 +19,7 @@ use super::damage::{self, Damage, Files};
 use super::faults::Storm;
 use super::network::{Trouble, all_but};
 use super::node_exits::ENDED_BY_FAULT;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::{IndexedRandom, SliceRandom};
 
 /// A node with a damaged file has answered or ended after this time.

@@ -7,7 +7,7 @@ use anyhow::Result;
 use banyan_drill::cluster::ClusterError;
 use banyan_topology::Node;
 use futures::future::{join, join_all};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 use strum::VariantArray as _;

@@ -11,7 +11,7 @@ use banyan_drill::{cluster::access, cluster::wait_for};
 use banyan_topology::NodeId;
 use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use tokio::task::JoinSet;

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail};
 use banyan_drill::cluster::{self, LocalCluster, Particular, PortPolicy, free_port, wait_for};
 use banyan_topology::{NodeId, Ports, Topology};
 use clap::ValueEnum;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
 use super::clocks::Clocks;

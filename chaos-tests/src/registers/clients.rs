@@ -14,7 +14,7 @@ use banyan_drill::load::commands::{self, Known};
 use banyan_pki::identities;
 use banyan_topology::Node;
 use banyan_wire::v1;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::sync::watch;
 use tokio::task::JoinSet;

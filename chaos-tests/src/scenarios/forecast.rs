@@ -9,7 +9,7 @@ use banyan_consensus::{Status, Timing};
 use banyan_domain::NodeId;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, LinkProbe, Probe, ProbeState, Stop};
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::sim::{

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banyan_drill::cluster::{LocalCluster, wait_for};
 use banyan_drill::load::history::History;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::harness::{self, Folder, Importing};

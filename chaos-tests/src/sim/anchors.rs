@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banyan_wire::internal_v1::{AccessAnchor, AccessAnchors, QueryUsage};
 use banyan_wire::record::access::ChainId;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
 use super::nation::Nation;

@@ -13,7 +13,7 @@ use banyan_wire::{
     v1,
 };
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng, SeedableRng, seq::IndexedRandom as _};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

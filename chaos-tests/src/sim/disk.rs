@@ -15,7 +15,7 @@ use std::{
 };
 
 use banyan_seeded_bugs::{SeededBug, planted};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::log::Log;
@@ -27,7 +27,7 @@ pub use self::{
 use super::runtime::now;
 
 /// How many of the first writes survive that were not synced: as often all or none as anything between, for those are the cases that hurt.
-fn part(rng: &mut impl Rng, count: usize) -> usize {
+fn part(rng: &mut impl RngExt, count: usize) -> usize {
     match rng.random_range(0..4) {
         0 => 0,
         1 => count,

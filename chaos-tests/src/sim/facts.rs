@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banyan_wire::internal_v1::{ClusterFacts, MemberSite};
 use banyan_wire::v1::BackupTarget;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
 use super::nation::Nation;

@@ -10,7 +10,7 @@ use banyan_consensus::TransferError;
 use banyan_domain::NodeId;
 use banyan_seeded_bugs::{SeededBug, planted};
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng, SeedableRng, seq::IndexedRandom as _, seq::IteratorRandom as _};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom as _, seq::IteratorRandom as _};
 use rand_chacha::ChaCha8Rng;
 
 mod kinds;
@@ -154,7 +154,7 @@ impl Faults {
             Kind::PowerCutOfMany => {
                 let up = self.up();
                 let count = self.rng.random_range(2..=up.len().max(2));
-                let nodes = up.into_iter().choose_multiple(&mut self.rng, count);
+                let nodes = up.into_iter().sample(&mut self.rng, count);
                 let ids: Vec<u64> = nodes.iter().map(|node| node.id()).collect();
                 self.note(kind, &ids);
                 for node in nodes {
@@ -251,7 +251,7 @@ impl Faults {
         let ids: Vec<u64> = nation.living().iter().map(|node| node.id()).collect();
         match kind {
             Kind::OneWayCut => {
-                let pair = ids.iter().copied().choose_multiple(&mut self.rng, 2);
+                let pair = ids.iter().copied().sample(&mut self.rng, 2);
                 if let [from, to] = pair[..] {
                     self.note(kind, &[from, to]);
                     nation.cut(&[from], &[to], false);
@@ -272,7 +272,7 @@ impl Faults {
                 if rest.len() > 3 {
                     let bridge = rest.swap_remove(self.rng.random_range(0..rest.len()));
                     let half = rest.len() / 2;
-                    let left = rest.iter().copied().choose_multiple(&mut self.rng, half);
+                    let left = rest.iter().copied().sample(&mut self.rng, half);
                     let right: Vec<u64> = rest
                         .iter()
                         .copied()

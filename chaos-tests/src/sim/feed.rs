@@ -11,7 +11,7 @@ use banyan_wire::internal_v1::{
     CustomerChange, FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession,
     TopicMessage, feed_update::Change,
 };
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
 use super::nation::Nation;

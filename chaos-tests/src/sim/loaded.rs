@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use banyan_consensus::{Member, StateDisk as _, loading};
 use banyan_domain::{Envelope, NodeId, Outcome};
 use banyan_storage::{EntryKind, StateEntry};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use banyan_consensus::{LogPolicy, Timing};
 use banyan_storage::GroupBounds;
-use rand::{Rng, SeedableRng, seq::IndexedRandom as _};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom as _};
 use rand_chacha::ChaCha8Rng;
 use strum::VariantArray as _;
 

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 
 use banyan_consensus::lacks_committed_entry;
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng as _, SeedableRng as _, seq::IndexedRandom as _, seq::SliceRandom as _};
+use rand::{RngExt as _, SeedableRng as _, seq::IndexedRandom as _, seq::SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

@@ -8,7 +8,7 @@ use std::time::Duration;
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_storage::UpgradeStep;
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

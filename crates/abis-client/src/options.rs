@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_io::{https, pem};
@@ -67,7 +66,7 @@ impl Options {
             Some(path) => pem::roots(path)?,
             None => https::system_roots(),
         };
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = banyan_io::tls::provider();
         let verifier = WebPkiServerVerifier::builder_with_provider(roots.into(), provider)
             .with_crls(self.crl_file.as_deref().map_or(Ok(Vec::new()), pem::crls)?)
             .allow_unknown_revocation_status()

@@ -9,8 +9,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use banyan_wire::identity::ClusterName;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
 use serde::Deserialize;
 
 use crate::StartError;
@@ -72,7 +72,7 @@ impl Config {
             writeln!(
                 file,
                 "{}",
-                hex::encode(StdRng::from_os_rng().random::<[u8; 32]>())
+                hex::encode(rand::make_rng::<StdRng>().random::<[u8; 32]>())
             )?;
         }
         Ok(Self {

@@ -13,7 +13,6 @@ use banyan_io::blocking::Resource;
 use banyan_io::pem;
 use banyan_wire::identity::{Identity, PermittedRole, Subject};
 use rustls::ServerConfig;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
@@ -60,7 +59,7 @@ impl Tls {
         if expiry.timestamp() < UnixTime::now().as_secs().cast_signed() {
             return Err(SetupError::file(path)(format!("it expired on {expiry}")));
         }
-        let config = ServerConfig::builder_with_provider(default_provider().into())
+        let config = ServerConfig::builder_with_provider(banyan_io::tls::provider())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .map_err(SetupError::tls)?
             .with_client_cert_verifier(self.verifier()?)
@@ -114,7 +113,7 @@ impl Tls {
         }
         let roots = pem::roots(&self.directory.join("peer-ca.pem"))?;
         let revoked = banyan_io::revocation::Revoked::new(&crls);
-        WebPkiClientVerifier::builder_with_provider(roots.into(), default_provider().into())
+        WebPkiClientVerifier::builder_with_provider(roots.into(), banyan_io::tls::provider())
             .with_crls(crls)
             .allow_unknown_revocation_status()
             .build()

@@ -70,7 +70,7 @@ impl Repository {
         renewed.send_replace(Instant::now());
         let (mut renewal, (this, name)) = (JoinSet::new(), (self.clone(), lock.clone()));
         renewal.spawn(async move {
-            for count in 1_u64.. {
+            for count in 1..=u64::MAX {
                 sleep(RENEWAL).await;
                 let began = Instant::now();
                 if this.put(&name, &count.to_be_bytes()).await.is_ok() {

@@ -46,7 +46,7 @@ impl Repository {
     pub fn open(target: BackupTarget, key_file: &Path) -> Result<Self> {
         let keys = Keys::load(key_file).map_err(|error| BackupError::Invalid(error.to_string()))?;
         let (location, prefix) = locate(&target)?;
-        let ca_file = Some(Path::new(&target.ca_file)).filter(|_| !target.ca_file.is_empty());
+        let ca_file = (!target.ca_file.is_empty()).then_some(Path::new(&target.ca_file));
         let store =
             Store::open_trusting(location, prefix, keys, ca_file).map_err(BackupError::Invalid)?;
         Ok(Self {

@@ -169,7 +169,7 @@ impl<'a> Restore<'a> {
             let (path, this) = (&staging.path(), &mut *self);
             let build = |stores: Stores| async move {
                 if let Some(members) = &node.members {
-                    let work = Some(work).filter(|_| !options.dry_run);
+                    let work = (!options.dry_run).then_some(work);
                     mark_resumable(path, work).map_err(local)?;
                     Box::pin(this.state(node, &stores, bases, members)).await?;
                 } else if !has_first && !options.test {

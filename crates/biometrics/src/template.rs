@@ -102,7 +102,7 @@ impl Template {
             [] | [VERSION, ..] => return Err(TemplateError::Length(bytes.len())),
             [version, ..] => return Err(TemplateError::Version(version)),
         };
-        let minutiae = records.chunks_exact(7).map(|record| {
+        let minutiae = records.as_chunks::<7>().0.iter().map(|record| {
             let [x, y, degrees] = [0, 2, 4].map(|i| u16::from_be_bytes([record[i], record[i + 1]]));
             Minutia {
                 x,

@@ -67,7 +67,7 @@ impl Face {
             Outline::Composite(outline) => outline
                 .components()
                 .filter_map(|part| {
-                    let (low, high) = self.extent(part.glyph.to_u16())?;
+                    let (low, high) = self.extent(part.glyph.to_u32().try_into().ok()?)?;
                     match part.anchor {
                         Anchor::Offset { y, .. } => Some((low + y, high + y)),
                         Anchor::Point { .. } => None,

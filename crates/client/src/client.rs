@@ -8,7 +8,6 @@ use banyan_domain::IdempotencyKey;
 use banyan_domain::ImportId;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
-use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
 use tonic::Status;
@@ -185,7 +184,7 @@ impl Client {
                 window: Window::default(),
                 leader: Mutex::new(None),
                 forward_until: Mutex::new(None),
-                random: Mutex::new(StdRng::from_os_rng()),
+                random: Mutex::new(rand::make_rng::<StdRng>()),
             }),
         })
     }

@@ -1,7 +1,6 @@
 //! What an HTTP client needs to reach a node's HTTPS port with a context.
 
 use std::io;
-use std::sync::Arc;
 
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -54,11 +53,10 @@ impl Context {
         roots.add_parsable_certificates(
             CertificateDer::pem_slice_iter(self.authority_pem()).map_while(Result::ok),
         );
-        let builder =
-            ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-                .with_safe_default_protocol_versions()
-                .map_err(io::Error::other)?
-                .with_root_certificates(roots);
+        let builder = ClientConfig::builder_with_provider(banyan_io::tls::provider())
+            .with_safe_default_protocol_versions()
+            .map_err(io::Error::other)?
+            .with_root_certificates(roots);
         if !identify || self.token().is_some() {
             return Ok(builder.with_no_client_auth());
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use banyan_wire::transfers;
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 

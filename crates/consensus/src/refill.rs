@@ -57,7 +57,6 @@ impl From<Status> for RefillError {
 }
 
 /// Installs a donor's state into stores that were opened for repair, and ends the repair.
-#[must_use]
 pub fn refill<'a>(
     stores: &'a Stores,
     (cluster, node): (&'a str, NodeId),
@@ -72,7 +71,6 @@ pub fn refill<'a>(
 
 /// Fetches and verifies a donor's state beside the one in use, and records it as the replacement.
 /// The result keeps other transfers from removing it.
-#[must_use]
 pub fn fetch_replacement<'a>(
     stores: &'a Stores,
     cluster: &'a str,

@@ -2,7 +2,7 @@
 
 use banyan_domain::{CommandName, DocumentKind, Relation, Timestamp};
 use banyan_wire::v1::{DocumentFact, OutboxState};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use crate::words::Language::{English, Vietnamese};
 use crate::*;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode, Uri};
-use rand::{Rng as _, SeedableRng as _};
+use rand::RngExt as _;
 use tokio::task::JoinSet;
 
 use crate::cluster::wait_for;
@@ -95,7 +95,7 @@ impl Receiver {
         writeln!(
             file,
             "{}",
-            hex::encode(rand::rngs::StdRng::from_os_rng().random::<[u8; 32]>())
+            hex::encode(rand::make_rng::<rand::rngs::StdRng>().random::<[u8; 32]>())
         )?;
         Ok(format!(
             "\n[webhooks]\nallow = [{:?}]\nkey_file = {path:?}\n",

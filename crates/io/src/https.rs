@@ -1,7 +1,5 @@
 //! The client for outgoing HTTPS: identity providers, webhooks, S3, matchers and consoles.
 
-use std::sync::Arc;
-
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
 
@@ -30,7 +28,7 @@ pub fn client(tls: ClientConfig) -> reqwest::ClientBuilder {
 /// Starts a TLS configuration with the `ring` provider and the default protocol versions.
 #[must_use]
 pub fn tls() -> ConfigBuilder<ClientConfig, WantsVerifier> {
-    ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    ClientConfig::builder_with_provider(crate::tls::provider())
         .with_safe_default_protocol_versions()
         .expect("ring supports the default protocol versions")
 }

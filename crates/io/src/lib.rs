@@ -19,3 +19,5 @@ pub mod pkcs11;
 pub mod progress;
 #[cfg(feature = "revocation")]
 pub mod revocation;
+#[cfg(feature = "tls")]
+pub mod tls;

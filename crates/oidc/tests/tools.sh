@@ -16,11 +16,11 @@ if (($# > 1)); then
 fi
 
 fail() {
-  echo "The sign-in tests need Node.js 20.19 or later and oidc-provider from npm, but $1." >&2
+  echo "The sign-in tests need Node.js 26 or later and oidc-provider from npm, but $1." >&2
   exit 1
 }
 has_node() {
-  command -v npm >/dev/null && node -e 'process.exit(process.features.require_module ? 0 : 1)'
+  command -v npm >/dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'
 }
 
 if has_node && cmp -s "$here/package-lock.json" "$home/installed"; then exit 0; fi
@@ -32,7 +32,7 @@ if ! has_node; then
     fail "none of micromamba, mamba and conda is available to install Node.js"
   rm -rf "$home/node"
   "$installer" create --yes --quiet --prefix "$home/node" --override-channels \
-    --channel conda-forge 'nodejs=22' || fail "installing Node.js failed"
+    --channel conda-forge 'nodejs=26' || fail "installing Node.js failed"
 fi
 cp "$here"/package{,-lock}.json "$home"
 (cd "$home" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error) || fail "npm failed"

@@ -14,7 +14,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::token::Token;
 use banyan_wire::v1::{AsOf, ErrorDetail};
 use bytes::Bytes;
-use rand::RngCore;
+use rand::Rng;
 
 use crate::access::{receiver::Shipping, refusals::Refusals};
 use crate::cluster::drills::Drills;
@@ -63,7 +63,7 @@ pub struct ServiceParts {
     /// Where access records are counted.
     pub metrics: Arc<Metrics>,
     /// Salts of commands and the ids of scans come from here.
-    pub randomness: Mutex<Box<dyn RngCore + Send>>,
+    pub randomness: Mutex<Box<dyn Rng + Send>>,
     /// Numbers that areas got today.
     pub allotments: RegistrationQuota,
     /// Limits the long reads that are waiting or running.

@@ -20,7 +20,7 @@ use banyan_domain::{
 };
 use banyan_storage::{EntryKind, StoreOptions, Stores, codec, schema};
 use banyan_wire::record;
-use rand::{Rng, RngCore, SeedableRng};
+use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use rocksdb::{Cache, DB, Env, Options, WaitForCompactOptions, WriteBatch, WriteOptions};
 use workload::Workload;

@@ -23,7 +23,7 @@ pub(crate) fn use_sorted_runs(options: &mut Options) {
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
-    use rand::{Rng as _, SeedableRng as _};
+    use rand::{RngExt as _, SeedableRng as _};
     use rand_chacha::ChaCha8Rng;
     use rocksdb::{DB, WriteBatch, WriteOptions};
 

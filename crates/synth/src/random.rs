@@ -4,7 +4,7 @@
 //! from the same words between releases; those here may not.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// A stream of chance, one for each (seed, purpose, number).
 pub(crate) struct Dice(ChaCha8Rng);

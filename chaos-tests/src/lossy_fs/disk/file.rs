@@ -97,7 +97,7 @@ impl FileBody {
 }
 
 pub(super) mod scenarios {
-    use rand::{Rng as _, SeedableRng as _};
+    use rand::{RngExt as _, SeedableRng as _};
     use rand_chacha::ChaCha8Rng;
 
     use super::*;

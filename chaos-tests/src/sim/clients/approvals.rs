@@ -2,7 +2,7 @@
 
 use banyan_domain::{CommandName, Role};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::directory::ORGANISATION;
 use super::{Client, Invariant};

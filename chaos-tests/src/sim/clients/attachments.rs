@@ -5,7 +5,7 @@ use banyan_domain::registers::attachments::{
 };
 use banyan_domain::{Position, VersionNumber, ViewFault};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Client;
 use crate::sim::clock::true_time;

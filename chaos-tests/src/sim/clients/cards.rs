@@ -8,7 +8,7 @@ use banyan_issuance::images::capture;
 use banyan_issuance::requests::{CARD_FILE, command, step};
 use banyan_wire::v1::{self, CardGround, CardStep};
 use openraft_rt::AsyncRuntime as _;
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::{Client, commands};
 use crate::sim::invariants::Invariant;

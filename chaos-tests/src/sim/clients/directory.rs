@@ -6,7 +6,7 @@ use banyan_domain::sharing::directory::{DirectoryView, EntryId, EntryKind};
 use banyan_domain::{Accepted, PersonId, Rejection, ViewFault};
 use banyan_wire::v1::{self, DocumentKind, LegalBasis, command::Kind};
 use openraft_rt::AsyncRuntime as _;
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Client;
 use crate::sim::runtime::{Simulated, now};

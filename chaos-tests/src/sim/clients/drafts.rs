@@ -3,7 +3,7 @@
 use banyan_domain::sharing::drafts::{Draft, DraftKind, DraftView};
 use banyan_domain::{Command, Pin, Position, VersionNumber, ViewFault};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Client;
 

@@ -5,7 +5,7 @@ use banyan_domain::{Accepted, CalendarDate, Pin, Rejection, Units, View as _};
 use banyan_drill::load::commands::{self, Known};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::book::{Step, Twice};
 use super::{Client, made, now, true_time};

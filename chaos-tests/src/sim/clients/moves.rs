@@ -7,7 +7,7 @@ use banyan_domain::{
 use banyan_wire::moves::answer_kind;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::IndexedRandom as _;
 
 use super::{Client, now, true_time};
@@ -73,7 +73,7 @@ impl Client {
             ),
             false => (v1::Relation::Sibling, today),
         };
-        let pair = adults.choose_multiple(&mut self.rng, 2);
+        let pair = adults.sample(&mut self.rng, 2);
         let members = pair.zip([v1::Relation::Head, second]);
         let members = members.map(|(adult, relation)| v1::Newcomer {
             pin: adult.pin.clone(),

@@ -8,7 +8,7 @@ use std::{
 
 use banyan_storage::{LogBounds, LogDone, LogRecord};
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 
 /// A log with its markers.
 #[derive(Clone, Debug, Default)]
@@ -197,7 +197,7 @@ impl Log {
 
     /// The power goes: of the writes that were not synced the first few are there all the same, the last of them perhaps in part. Returns how
     /// many were lost, and whether one was torn.
-    pub(super) fn cut(&mut self, rng: &mut impl Rng) -> (usize, bool) {
+    pub(super) fn cut(&mut self, rng: &mut impl RngExt) -> (usize, bool) {
         let kept = super::part(rng, self.queue.len());
         let mut torn = false;
         for (place, job) in self.queue.iter().enumerate().take(kept) {

@@ -17,7 +17,7 @@ use banyan_storage::{
 use bytes::Bytes;
 use futures::future::{BoxFuture, FutureExt as _};
 use openraft_rt::AsyncRuntime as _;
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::sync::{Notify, mpsc, oneshot};
 
 use super::{Group, Image, Inner, Machine, log::Work};

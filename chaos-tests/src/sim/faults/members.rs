@@ -13,7 +13,7 @@ use banyan_consensus::{MemberChange, MemberChangeError, Status};
 use banyan_domain::NodeId;
 use futures::channel::oneshot;
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng, seq::IndexedRandom as _, seq::IteratorRandom as _};
+use rand::{RngExt, seq::IndexedRandom as _, seq::IteratorRandom as _};
 
 use super::{Faults, Kind};
 use crate::sim::{
@@ -230,7 +230,7 @@ impl Faults {
                     // Two operators who know nothing of each other look at the same status.
                     let operators = if self.rng.random_bool(0.3) { 2 } else { 1 };
                     let others = voters.iter().copied().filter(|id| Some(*id) != leader);
-                    ids.extend(others.choose_multiple(&mut self.rng, operators - ids.len()));
+                    ids.extend(others.sample(&mut self.rng, operators - ids.len()));
                     self.note(kind, &ids);
                     for id in ids {
                         self.begin(demote(id), None);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use openraft_rt::AsyncRuntime as _;
 use openraft_rt::testing::Suite;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Host, JoinError, Run, Simulated, now, outside, run, run_recorded};

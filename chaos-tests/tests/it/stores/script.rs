@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use banyan_domain::{Outcome, Position};
 use banyan_storage::{EntryKind, StateEntry};
-use rand::{Rng, SeedableRng, seq::IndexedRandom as _};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::workload::Workload;

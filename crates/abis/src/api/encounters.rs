@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use banyan_abis_client::{Ids, Sample};
+use rand::RngExt as _;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -29,7 +29,7 @@ struct Body {
 }
 
 pub(super) fn create(database: &Database, request: &Request) -> Reply {
-    let random = || hex::encode(StdRng::from_os_rng().random::<[u8; 16]>());
+    let random = || hex::encode(rand::make_rng::<StdRng>().random::<[u8; 16]>());
     let id = |index: usize| request.path.get(index).cloned().unwrap_or_else(random);
     put(
         database,

@@ -31,7 +31,6 @@ pub(crate) fn pending(stores: &Stores) -> Setting<Option<Progress>> {
 
 impl Agent {
     /// Reads an image or a scan from the repository in use.
-    #[must_use]
     pub fn image_fallback(self: &Arc<Self>) -> Fallback {
         let agent = Arc::downgrade(self);
         Box::new(move |name| {

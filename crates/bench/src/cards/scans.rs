@@ -7,7 +7,7 @@ use banyan_fingerprint::{Grey, synthetic::live_size, wsq};
 use banyan_issuance::images::generated_impression;
 use banyan_wire::v1::{CardImage, ImagePosition};
 use jpeg_encoder::{ColorType, Encoder};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 const INDEX_FINGERS: [u8; 2] = [2, 7];
 

@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 use banyan_client::Client;
 use banyan_import::forms::{Format, Reader, command_of};
 use banyan_wire::v1::{self, command::Kind};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Registry, checked};

@@ -414,7 +414,7 @@ fn tls_config(place: &Place<'_>) -> anyhow::Result<rustls::ClientConfig> {
     roots.add(CertificateDer::from_pem_file(&place.authority)?)?;
     let certificate = CertificateDer::from_pem_file(&place.pair.certificate)?;
     let key = PrivateKeyDer::from_pem_file(&place.pair.key)?;
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = banyan_io::tls::provider();
     Ok(rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)

@@ -5,7 +5,7 @@ use std::convert::identity;
 
 use anyhow::Result;
 use banyan_biometrics::{Fingers, Gallery, IDENTIFY_THRESHOLD, Minutia, Template, compare};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use crate::accuracy::{POSITIONS, Subject, distribution};

@@ -52,7 +52,7 @@ pub(super) fn detect(
                 "the detector's outputs do not fit detector.model.size",
             ));
         }
-        for (cell, offsets) in points.chunks_exact(10).enumerate() {
+        for (cell, offsets) in points.as_chunks::<10>().0.iter().enumerate() {
             let score = (class[cell] * object[cell]).sqrt();
             let origin = [cell % columns, cell / columns];
             let point = |index: usize| {

@@ -4,7 +4,7 @@ use banyan_biometrics::Decision::{Inconclusive, Match, NoMatch};
 use banyan_biometrics::*;
 use banyan_card::image::{self, synthetic};
 use banyan_fingerprint::Grey;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 /// Random minutiae, which are much faster to make than images. Each impression moves and loses some.
 fn finger(subject: u64, position: u8, impression: u64) -> Template {

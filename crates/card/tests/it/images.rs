@@ -5,7 +5,7 @@ use banyan_card::image::{
     synthetic,
 };
 use png::ColorType;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 use crate::fixture::{Fixture, person};
 

@@ -1,7 +1,7 @@
 //! The fields that are printed and stored in DG13.
 
 use banyan_card::*;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use time::macros::date;
 
 use crate::fixture::{Fixture, person};

@@ -3,7 +3,7 @@
 use banyan_card::image::paper::{Format, Refusal, check};
 use banyan_card::image::synthetic;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 fn pdf(object: &[u8]) -> Vec<u8> {
     [

@@ -3,7 +3,7 @@
 use banyan_card::ProduceError;
 use banyan_card::image::{ImageError, portrait_rgb, prepare_portrait, synthetic};
 use jpeg_encoder::{ColorType, Encoder};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 use crate::fixture::{Fixture, person, variable};
 

@@ -1,7 +1,7 @@
 //! The MRZ, and scans of it and of the QR code.
 
 use banyan_card::{CardData, PartialDate, SERIAL_MAX, Sex, scan};
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
 use crate::fixture::{Fixture, person, text};
 

@@ -5,7 +5,7 @@ use std::fs;
 use banyan_card::*;
 use cryptoki::context::{CInitializeArgs, CInitializeFlags};
 use cryptoki::{object::Attribute, session::UserType, types::AuthPin};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use time::macros::datetime;
 
 use crate::chains::{chain, issue_and_cross_check};

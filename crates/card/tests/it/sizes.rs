@@ -3,7 +3,7 @@
 use banyan_card::image::{finger_for_chip, synthetic};
 use banyan_card::*;
 use banyan_fingerprint::{Grey, synthetic::print, wsq};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 use crate::fixture::{Fixture, person};
 use crate::portraits::photo;

@@ -11,7 +11,7 @@ use banyan_domain::cards::{ImagePosition, MissingReason};
 use banyan_issuance::{images, requests};
 use banyan_wire::v1::{self, CardStep};
 use clap::Args;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, rngs::StdRng};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -341,7 +341,7 @@ pub(super) async fn download(global: &Global, arguments: &Download) -> Result<Ex
 pub(super) fn sample(global: &Global, arguments: &Sample) -> Result<Exit, Failure> {
     let subject = arguments
         .subject
-        .unwrap_or_else(|| StdRng::from_os_rng().random());
+        .unwrap_or_else(|| rand::make_rng::<StdRng>().random());
     let images = images::generated_impression(subject, arguments.impression);
     save(global, &arguments.out, &images)
 }

@@ -238,7 +238,7 @@ fn describe(file: &v1::Card) -> String {
         ("PIN", Some(card.pin)),
         ("serial", card.serial.map(|serial| serial.to_string())),
         ("signer", card.signer),
-        ("ground", Some(card.ground).filter(|_| !file.imported)),
+        ("ground", (!file.imported).then_some(card.ground)),
         ("office", Some(card.office)),
         ("applied", card.applied),
         ("due", card.due),

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use blake3::{Hash, hash};
+use rand::RngExt as _;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
 
 /// Holds hashes, which compare in constant time.
 #[derive(Default)]
@@ -61,7 +61,7 @@ impl OneTimeLink {
 }
 
 fn secret() -> String {
-    hex::encode(StdRng::from_os_rng().random::<[u8; 24]>())
+    hex::encode(rand::make_rng::<StdRng>().random::<[u8; 24]>())
 }
 
 #[cfg(test)]

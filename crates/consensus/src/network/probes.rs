@@ -28,14 +28,12 @@ pub struct Probed {
 }
 
 /// Returns those of `nodes` that are running and accept these certificates.
-#[must_use]
 pub fn probe(cluster: String, tls: PeerTls, nodes: Vec<Member>) -> BoxFuture<'static, Vec<Probed>> {
     Box::pin(async move { ask(&Connections::new(cluster, tls), nodes).await })
 }
 
 impl Consensus {
     /// Returns the other voters that are running.
-    #[must_use]
     pub fn probe_voters(&self) -> BoxFuture<'_, Vec<Probed>> {
         Box::pin(async move {
             let (status, Some(peers)) = (self.status(), self.peers()) else {

@@ -211,7 +211,7 @@ pub(crate) fn rejects(connection: &rustls::CommonState) -> impl Fn(&PeerConfig) 
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     CryptoProvider::get_default()
         .cloned()
-        .unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider()))
+        .unwrap_or_else(banyan_io::tls::provider)
 }
 
 fn bad_authority(error: impl fmt::Display) -> TlsError {

@@ -12,7 +12,7 @@ use std::{
 use banyan_consensus::{Clock, Consensus, LogPolicy, SystemClock};
 use banyan_domain::Timestamp;
 use banyan_storage::Stores;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::cluster::{Cluster, PATIENCE};

@@ -45,7 +45,6 @@ test("a residence officer's day", async (t) => {
   cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki/contexts.toml");
   const ward = await cluster.open("lan");
   Object.assign(cluster.env, { BANYAN_CONTEXTS });
-  ward.setDefaultTimeout(8000); // DEBUG
 
   let documents = 0;
   const paper = () => ({ "document.number": `CT-${++documents}` });
@@ -168,7 +167,6 @@ test("a residence officer's day", async (t) => {
     await ward.click("#language");
     await ward.locator("html[lang=vi]").waitFor();
     await ward.waitForLoadState();
-    await ward.pdf({ path: "/tmp/119/shots/register.pdf", format: "A4", preferCSSPageSize: true }); // DEBUG
     const heads = (await ward.locator(".report-list th").allTextContents()).slice(1);
     const button = ward.getByRole("button", { name: "Excel" });
     const [file] = await Promise.all([ward.waitForEvent("download"), button.click()]);

@@ -199,7 +199,7 @@ impl Rule {
             Self::EverybodyNamed => "a change of head must list exactly the household's members",
             Self::HeadIsThere => "the household has no head: its members must appoint one first",
             Self::NumberIsFree => {
-                "another household in the ward has this number: only a number below 1,000 may repeat, at another address"
+                "another household in the ward has this number, so give a different one: only a number below 1,000 may repeat, at another address"
             }
             Self::ResidenceConsent => {
                 "consent is required from the owner, the head of the household being joined or left, and the parents of a child living apart from them"

@@ -292,8 +292,8 @@ impl PinBucket {
         hasher.update(&self.digits());
         let hash = hasher.finalize();
         let mut keys = [0_u32; 4];
-        for (key, bytes) in keys.iter_mut().zip(hash.as_bytes().chunks_exact(4)) {
-            *key = u32::from_be_bytes([bytes[0], bytes[1], bytes[2], bytes[3]]);
+        for (key, bytes) in keys.iter_mut().zip(hash.as_bytes().as_chunks().0) {
+            *key = u32::from_be_bytes(*bytes);
         }
         (0..BUCKET_NUMBERS).map(move |index| permute(index, &keys))
     }

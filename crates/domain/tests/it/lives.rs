@@ -436,6 +436,7 @@ fn random_histories_of_tenants_break_no_law() {
 }
 
 /// Prints a shrunk history for each law that is broken.
+#[expect(clippy::print_stdout, reason = "shows the shortest failing scripts")]
 fn assert_lawful(count: u64, rules: fn(u64) -> Rules) {
     let first = setting("LIVES_FROM", 0);
     let failures = failures(first..first + count, rules);

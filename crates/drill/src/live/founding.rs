@@ -3,7 +3,7 @@
 use banyan_domain::{CalendarDate, Pin, PinBucket, ProvinceCode, Sex};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::events::BIRTH;
 use super::facts::Facts;

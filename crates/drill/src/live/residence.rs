@@ -2,7 +2,7 @@
 
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, command::Kind};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::LiveError;
 use super::offices::{By, Offices};

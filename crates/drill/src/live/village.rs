@@ -3,7 +3,7 @@
 use banyan_domain::CalendarDate;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, command::Kind};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::LiveError;

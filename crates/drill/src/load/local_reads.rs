@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use banyan_client::Client;
 use banyan_wire::v1;
 use hdrhistogram::Histogram;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::task::JoinSet;
 
@@ -169,7 +169,7 @@ async fn read_many(
 }
 
 /// A time between two independent events of this mean.
-fn exponential(mean: Duration, rng: &mut impl Rng) -> Duration {
+fn exponential(mean: Duration, rng: &mut impl RngExt) -> Duration {
     mean.mul_f64(-(1.0 - rng.random::<f64>()).ln())
 }
 

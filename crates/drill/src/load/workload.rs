@@ -11,7 +11,7 @@ use std::time::Duration;
 use banyan_client::{CallError, Client, SubmitOptions, new_key};
 use banyan_domain::{CalendarDate, IdempotencyKey};
 use banyan_wire::v1;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinSet};

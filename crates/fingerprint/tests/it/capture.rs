@@ -2,7 +2,7 @@
 
 use banyan_fingerprint::capture::{Refusal, check};
 use banyan_fingerprint::{Grey, synthetic};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 fn draw(width: usize, height: usize, mut pixel: impl FnMut(usize, usize) -> u8) -> Grey {
     Grey::new(

@@ -4,7 +4,7 @@ use std::{fs, io::Cursor, path::Path};
 
 use banyan_fingerprint::wsq::{Cause, DecodeError, decode, encode, is_plain};
 use banyan_fingerprint::{Grey, synthetic};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 /// Part of `synthetic::print(1, 2, 2)`, from column 40 and row 60, encoded by PyPI `wsq` 0.9.
 const FILE: &[u8] = include_bytes!("../synthetic.wsq");

@@ -98,7 +98,7 @@ impl<'a> Book<'a> {
                 }
                 NOTE => grid.comment((row, column)),
                 MUL_RK => {
-                    let cells = data.get(4..).unwrap_or_default().chunks_exact(6);
+                    let (cells, _) = data.get(4..).unwrap_or_default().as_chunks::<6>();
                     styles.extend(
                         (column..)
                             .zip(cells)
@@ -155,9 +155,7 @@ fn word(data: &[u8], at: usize) -> u16 {
 fn string(data: &[u8], at: usize) -> String {
     match data.get(at..).and_then(<[u8]>::split_first) {
         Some((flags, text)) if flags & 1 == 0 => text.iter().copied().map(char::from).collect(),
-        Some((_, text)) => {
-            String::from_utf16_lossy(&Vec::from_iter(text.chunks_exact(2).map(|it| word(it, 0))))
-        }
+        Some((_, text)) => String::from_utf16le_lossy(text.as_chunks::<2>().0.as_flattened()),
         None => String::new(),
     }
 }

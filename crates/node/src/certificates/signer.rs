@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banyan_service::documents::confirmation::{NodeSigner, Signature};
-use rustls::crypto::ring::{default_provider, sign::any_supported_type};
+use rustls::crypto::ring::sign::any_supported_type;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::parse_x509_certificate;
 
@@ -14,7 +14,7 @@ impl NodeSigner for Certificates {
         let files = self.active().files.clone();
         let key = any_supported_type(&files.key(files.paths.peer_key()).ok()?).ok()?;
         let chain = files.certificates(files.paths.peer_certificate()).ok()?;
-        let schemes = default_provider()
+        let schemes = banyan_io::tls::provider()
             .signature_verification_algorithms
             .supported_schemes();
         let signature = Signature {
@@ -40,7 +40,7 @@ impl NodeSigner for Certificates {
             return false;
         };
         let key = &leaf.public_key().subject_public_key.data;
-        let mut algorithms = default_provider()
+        let mut algorithms = banyan_io::tls::provider()
             .signature_verification_algorithms
             .all
             .iter();

@@ -136,7 +136,7 @@ impl EdgeTls {
         certificate: ClientCertificate,
         protocol: &[u8],
     ) -> Result<Arc<ServerConfig>, TlsError> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = banyan_io::tls::provider();
         let paths = &self.files.paths;
         let trust = Trust::new(&self.roots, &self.crls).map_err(refused(&paths.crl()))?;
         let verifier = trust.clients();

@@ -16,7 +16,6 @@ use banyan_service::{
     Drills, HeldScans, NodeFacts, RegistrationQuota, Service, ServiceParts, Verifications,
 };
 use banyan_storage::{FaultCell, FirstStart, Stores};
-use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
@@ -470,7 +469,7 @@ impl Node {
                 self.config.limits().scan_idle_max(),
                 self.config.limits().scan_total_max(),
             ),
-            randomness: Mutex::new(Box::new(StdRng::from_os_rng())),
+            randomness: Mutex::new(Box::new(rand::make_rng::<StdRng>())),
             verifications: Verifications::default(),
             drills: Drills::new(self.config.cut_links(), self.config.disturb_disk()),
         }

@@ -29,8 +29,8 @@ use banyan_wire::record::{EncodedData, encode_data};
 use banyan_wire::v1::batch_answer::Answer;
 use banyan_wire::v1::{ErrorDetail, ListRow, SubmitBatchRequest, SubmitBatchResponse};
 use banyan_wire::{doubt_to_wire, row_of, terms_from_wire};
+use rand::Rng as _;
 use rand::rngs::StdRng;
-use rand::{RngCore as _, SeedableRng as _};
 use std::sync::Arc;
 
 use super::error::StartError;
@@ -130,7 +130,7 @@ impl Loading {
         loading::never_ran(&stores, id)?;
         let now = Timestamp(SystemClock.now_ms());
         loading::not_from_the_future(&stores, &stores.state, id, now)?;
-        let mut randomness = StdRng::from_os_rng();
+        let mut randomness = rand::make_rng::<StdRng>();
         let of_this = |mark: &String| {
             let (id, marked) = mark.split_once(' ')?;
             (marked == content).then(|| id.to_owned())

@@ -18,7 +18,7 @@ use banyan_wire::v1::{
     TransferLeaderRequest,
 };
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::api::{Api, CENTRE, WARD, data, eventually, vinh};
@@ -42,7 +42,7 @@ fn faults(rng: &mut StdRng) -> Vec<Fault> {
     let mut faults = Vec::new();
     for store in SITES.into_iter().chain([REPOSITORY]) {
         let count = rng.random_range(1..=2);
-        let nodes = (0..3).choose_multiple(rng, count);
+        let nodes = (0..3).sample(rng, count);
         match rng.random_range(0..6) {
             0 => faults.push(Fault::Unmounted(nodes[0], store)),
             1 => faults.extend(nodes.into_iter().map(|it| Fault::Broken(it, store))),

@@ -56,7 +56,7 @@ pub(crate) async fn connect_to(
     let mut roots = RootCertStore::empty();
     let ca = CertificateDer::from_pem_slice(cluster.pki.server_ca().as_bytes()).expect("PEM");
     roots.add(ca).expect("a root");
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = banyan_io::tls::provider();
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("protocol versions")

@@ -168,13 +168,11 @@ fn tls_1_2_is_an_option() {
         roots
             .add(CertificateDer::from_pem_slice(api.cluster.pki.server_ca().as_bytes()).unwrap())
             .unwrap();
-        let tls = rustls::ClientConfig::builder_with_provider(
-            rustls::crypto::ring::default_provider().into(),
-        )
-        .with_protocol_versions(&[&rustls::version::TLS12])
-        .unwrap()
-        .with_root_certificates(roots)
-        .with_no_client_auth();
+        let tls = rustls::ClientConfig::builder_with_provider(banyan_io::tls::provider())
+            .with_protocol_versions(&[&rustls::version::TLS12])
+            .unwrap()
+            .with_root_certificates(roots)
+            .with_no_client_auth();
         let connected = api.cluster.run(async {
             let stream = tokio::net::TcpStream::connect(("127.0.0.1", api.cluster.http_ports[0]))
                 .await

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use axum::http::{HeaderMap, StatusCode};
 use banyan_wire::internal_v1::{FeedUpdate, StoredSubscription, feed_update::Change};
 use banyan_wire::v1;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::api::{Api, BANK, CENTRE, SECOND, data, eventually, name, vinh, with};

@@ -6,7 +6,7 @@ use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::internal_v1::StoredAccess;
 use banyan_wire::json::timestamp;
 use prost::Message as _;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, WARD, data, day, ha_noi, name, vinh, with};

@@ -7,8 +7,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use banyan_topology::{SiteRole, Topology};
+use rand::RngExt as _;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
 use serde::{Deserialize, Serialize};
 
 use super::process::ProcessMark;
@@ -367,7 +367,7 @@ pub(super) fn read_topology(path: &Path) -> Result<Topology, ClusterError> {
 
 /// Returns a random key as 64 hex digits.
 pub fn new_key() -> String {
-    hex::encode(StdRng::from_os_rng().random::<[u8; 32]>())
+    hex::encode(rand::make_rng::<StdRng>().random::<[u8; 32]>())
 }
 
 pub(super) fn write_key(path: PathBuf, key: &str) -> Result<(), ClusterError> {

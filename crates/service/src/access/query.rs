@@ -105,7 +105,7 @@ pub(super) fn number_of(view: &ReadView, person: PersonId) -> Result<String, Vie
 
 #[cfg(test)]
 mod tests {
-    use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+    use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
     use super::*;
 

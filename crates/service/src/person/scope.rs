@@ -383,7 +383,7 @@ fn province(text: &str, units: UnitsOn<'_>) -> Result<Option<ProvinceCode>, Faul
 #[cfg(test)]
 mod tests {
     use banyan_domain::{Domicile, HouseholdKey};
-    use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+    use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
     use super::*;
 

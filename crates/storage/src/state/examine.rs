@@ -517,8 +517,8 @@ impl Tally {
             }
         }
         if let Some(Residence::Registered { household, .. }) = person.residence {
-            let place = Some(&person.data.permanent_residence)
-                .filter(|_| !person.has_residence_from_form() && !person.is_gone());
+            let place = (!person.has_residence_from_form() && !person.is_gone())
+                .then_some(&person.data.permanent_residence);
             let gone = person.is_gone();
             self.residents_of_households
                 .add_member(household, person.person, place, gone);

@@ -3,7 +3,7 @@
 use banyan_storage::{AccessTerm, ChainError, Stores};
 use banyan_wire::internal_v1::StoredAccess;
 use prost::Message as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rocksdb::{DB, IteratorMode, Options};
 
 use crate::fixture::open;

@@ -16,7 +16,7 @@ use std::time::Duration;
 use banyan_domain::Position;
 use banyan_storage::{StateEntry, StoreOptions};
 use bytes::Bytes;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::fixture::{done, open, open_with, options, record};

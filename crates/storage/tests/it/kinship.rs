@@ -17,7 +17,7 @@ use banyan_domain::{
 use banyan_storage::schema::{self, Family};
 use banyan_storage::{Applied, EntryKind, Records, StateEntry, StateView, UpgradeStep};
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::memory::Memory;

@@ -4,7 +4,7 @@ use banyan_domain::{MemoryView, PersonVersion, Pin, ProvinceCode, View};
 use banyan_storage::{ReadView, Stores};
 use proptest::prelude::*;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::fixture::{open, run};

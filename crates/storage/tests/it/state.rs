@@ -8,7 +8,7 @@ use banyan_domain::{
 };
 use banyan_storage::{DigestState, EntryKind, ReadView, StateEntry, StoreOptions, Stores};
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::fixture::{append, open, open_with, options, run, wait_until};

@@ -3,7 +3,7 @@
 use banyan_storage::Stores;
 use bytes::Bytes;
 use proptest::prelude::{ProptestConfig, any, proptest};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::fixture::{done, open, run};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::{FeatureLevel, IdempotencyKey, Outcome, Position, Rejection, Timestamp};
 use banyan_storage::{EntryKind, StateEntry, Stores, TimeChange, UpgradeStep};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::fixture::{open, run};

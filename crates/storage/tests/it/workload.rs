@@ -9,7 +9,7 @@ use banyan_domain::{
 };
 use banyan_storage::{EntryKind, StateEntry};
 use banyan_wire::record::encode_data;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 #[path = "workload/actors.rs"]
@@ -246,11 +246,10 @@ impl Workload {
                 .unwrap();
         let pin = if self.imports_only {
             // Numbers that were issued before: pseudo-random and distinct.
-            Some(Pin::in_bucket(
+            (!self.serial.is_multiple_of(5)).then_some(Pin::in_bucket(
                 bucket,
                 u32::try_from(self.serial * 617_429 % 1_000_003 % 1_000_000).unwrap(),
             ))
-            .filter(|_| !self.serial.is_multiple_of(5))
         } else {
             self.rng
                 .random_bool(0.4)

@@ -14,7 +14,7 @@ use banyan_outbox::{Error, Intake, Reviewer, WriteFailure};
 use banyan_wire::{command::command_to_wire, v1};
 use bytes::Bytes;
 use openraft_rt::AsyncRuntime as _;
-use rand::{Rng as _, seq::IndexedRandom as _};
+use rand::{RngExt as _, seq::IndexedRandom as _};
 
 use super::{Client, Failure, Process, lock};
 use crate::sim::{

@@ -9,7 +9,7 @@ use banyan_wire::{
     command::command_to_wire, errors::Code, internal_v1::VouchReply, v1::ErrorDetail,
 };
 use openraft_rt::AsyncRuntime as _;
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::{Client, Failure, Process, lock};
 use crate::sim::{

@@ -1,7 +1,7 @@
 //! Streams: order, and what a loss does to them.
 
 use futures::stream::{FuturesOrdered, FuturesUnordered, StreamExt as _};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;

@@ -1,6 +1,6 @@
 //! Everything at once: the same from the same seed, and no message unaccounted for.
 
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;

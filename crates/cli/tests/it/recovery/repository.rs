@@ -3,7 +3,7 @@
 use std::fs;
 
 use banyan_drill::load::cards::CardOffice;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::Value;
 
 use super::{WITHIN, finish, healthy, json, shows};

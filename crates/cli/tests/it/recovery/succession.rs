@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_drill::cluster::LocalCluster;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::Value;
 
 use super::{WITHIN, finish, json, shows};

@@ -101,7 +101,7 @@ fn has_lapsed(work: &Work<'_>, card: &Card) -> Result<bool, ViewFault> {
 
 /// A void stores no cause: the file's history names the command that voided the record.
 fn stored_cause(cause: CardCause, after: &PersonVersion) -> Option<CardCause> {
-    Some(cause).filter(|_| !after.is_voided())
+    (!after.is_voided()).then_some(cause)
 }
 
 fn follow_application(

@@ -133,7 +133,7 @@ pub(crate) fn end(work: &Work<'_>, command: &EndLink) -> Decided {
         return Ok(Err(Rejection::NotLinked));
     };
     let there = half_of(&one, &one.links[at], &other);
-    let begun = Some(one.links[at].since).filter(|_| !one.links[at].is_undated());
+    let begun = (!one.links[at].is_undated()).then_some(one.links[at].since);
     let rules: Vec<Rule> = [
         (
             Rule::EndsAfterBeginning,

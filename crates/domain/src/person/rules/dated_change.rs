@@ -31,7 +31,7 @@ pub(crate) fn place(
     }
     let history = work.history(current.person)?;
     let versions = Vec::from_iter(history.iter().rev());
-    let kept = Some(current).filter(|_| work.has(Feature::MergeKeepsDates));
+    let kept = work.has(Feature::MergeKeepsDates).then_some(current);
     let merges = merges(work.view, kept, Timestamp(i64::MAX))?;
     let life = Life::new(&versions, &merges);
     let entered = Arc::clone(&version.data);

@@ -148,7 +148,7 @@ impl Past<'_> {
             let number = household_number(truth).and_then(|it| Text::new(it).ok());
             shown = own.to_head.in_household(
                 number.as_ref().or(stated.number()),
-                Some(named).filter(|_| head != person),
+                (head != person).then_some(named),
                 earlier.members().to_vec(),
             );
         }

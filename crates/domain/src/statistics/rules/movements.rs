@@ -58,7 +58,7 @@ pub(crate) fn facts(
 
     // Each day on which the person came to a locality; `None` is abroad.
     let mut path: Vec<(CalendarDate, Option<Locality>)> = Vec::new();
-    let kept = Some(*newest).filter(|_| census.has(Feature::MergeKeepsDates));
+    let kept = census.has(Feature::MergeKeepsDates).then_some(*newest);
     let merges = merges(view, kept, Timestamp(i64::MAX))?;
     let timeline = Life::new(versions, &merges).of_home(Address::of);
     let spans = timeline.since(born);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use banyan_wire::v1::StatusResponse;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::super::hosts::{Data, Installed};
 use super::super::settings::tests::settings;

@@ -103,7 +103,7 @@ impl Cursor {
             let mut parts = text.splitn(3, '.');
             let (from, to) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
             let person = parts.next()?.parse().ok()?;
-            Some(FeedUnits { from, to, person }).filter(|_| from <= to)
+            (from <= to).then_some(FeedUnits { from, to, person })
         };
         let after = || {
             let (place, mark) = text.rsplit_once('-').filter(|(_, mark)| mark.len() == 16)?;
@@ -247,7 +247,7 @@ fn hash(parts: &[u64]) -> u64 {
 #[cfg(test)]
 mod tests {
     use banyan_domain::{EventKind, PersonId, Timestamp, VersionNumber};
-    use rand::{Rng as _, SeedableRng as _};
+    use rand::{RngExt as _, SeedableRng as _};
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;
@@ -16,7 +16,7 @@ fn generation(root: &Path) -> Arc<Generation> {
     Arc::new(Generation::open(root, 1, &options, &shared.unwrap()).unwrap())
 }
 
-fn any_key(rng: &mut impl Rng) -> (Family, Vec<u8>) {
+fn any_key(rng: &mut impl RngExt) -> (Family, Vec<u8>) {
     let tags = [schema::PIN, schema::NAME, schema::PAGE, search::TERM, 0xff];
     let Some(&tag) = tags.get(rng.random_range(0..=tags.len())) else {
         return (Family::Markers, vec![schema::META, rng.random_range(0..4)]);
@@ -28,7 +28,7 @@ fn any_key(rng: &mut impl Rng) -> (Family, Vec<u8>) {
     (Family::Indexes, key)
 }
 
-fn any_changes(rng: &mut impl Rng) -> Changes {
+fn any_changes(rng: &mut impl RngExt) -> Changes {
     let mut changes = Changes::default();
     for _ in 0..10 {
         let (family, key) = any_key(rng);

@@ -195,7 +195,7 @@ impl Tally {
             heads += usize::from(is_head && !member.gone);
             let (id, place) = (
                 household.household,
-                Some(&household.place).filter(|_| !member.from_form && !member.gone),
+                (!member.from_form && !member.gone).then_some(&household.place),
             );
             self.members_of_households
                 .add_member(id, member.person, place, member.gone);

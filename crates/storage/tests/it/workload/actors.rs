@@ -1,7 +1,7 @@
 //! Who sends commands.
 
 use banyan_domain::{Actor, AreaCode, Command, CommandName, Envelope, NodeId, Principal, Role};
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::{PROVINCES, Workload};
 

@@ -5,7 +5,7 @@ use banyan_domain::{
     LegalBasis, MobileNumber, PersonData, PersonVersion, Pin, ReestablishPin, Religion, Sex, Text,
     View as _,
 };
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Workload;
 

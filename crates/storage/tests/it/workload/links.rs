@@ -4,7 +4,7 @@ use banyan_domain::{
     CalendarDate, Command, DocumentKind, EndLink, Envelope, LegalBasis, LinkEnding, LinkPersons,
     RelatedPerson, RelationshipKind, View as _,
 };
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Workload;
 

@@ -6,7 +6,7 @@ use banyan_domain::{
     PersonVersion, Principal, RecordDeath, RegisterPerson, RelationshipRole, Text, VersionNumber,
     View as _,
 };
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Workload;
 

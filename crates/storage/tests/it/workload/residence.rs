@@ -7,7 +7,7 @@ use banyan_domain::{
     RegisterHousehold, RegisterStay, Relation, RelationToHead, ResidenceEnding, StayGuest, StayId,
     Text, Timestamp,
 };
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::Workload;
 

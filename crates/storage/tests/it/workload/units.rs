@@ -4,7 +4,7 @@ use banyan_domain::{
     AreaCode, CalendarDate, Command, CountryChange, CountryCode, CountryNumber, DocumentKind,
     Envelope, LegalBasis, Reform, Timestamp, UnitChange, UnitName, Units, View,
 };
-use rand::Rng;
+use rand::RngExt;
 
 use super::{PROVINCES, WARDS, Workload};
 

@@ -561,7 +561,7 @@ impl Family<'_> {
             return Ok(());
         };
         let named = match head {
-            Some(head) => Some(self.present(stated.head(), head)?).filter(|_| head != at),
+            Some(head) => (head != at).then_some(self.present(stated.head(), head)?),
             None => stated.head().cloned(),
         };
         let given = match &self.work.envelope.command {

@@ -64,7 +64,10 @@ impl<'a> Overlay<'a> {
     fn repeats_derived_address(&self, data: &PersonData) -> bool {
         let stays = data.temporary_residence.iter().flat_map(|it| it.terms());
         let places = stays.chain(&data.temporary_absence).map(|it| it.place());
-        let home = Some(&data.permanent_residence).filter(|_| data.current_residence.is_empty());
+        let home = data
+            .current_residence
+            .is_empty()
+            .then_some(&data.permanent_residence);
         places.chain(home).any(|place| {
             let mut updated = place.clone();
             self.place(&mut updated, &self.row.current_residence);

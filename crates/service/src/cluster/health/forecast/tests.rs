@@ -1,6 +1,6 @@
 //! Missing evidence and wording. The simulation and the node tests compare forecasts with outages.
 
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use super::*;
 use crate::cluster::health::evidence::probe;

@@ -61,7 +61,7 @@ impl Family<'_> {
             Some(head) => {
                 let named = self.present(stated.and_then(Household::head), head)?;
                 let others = self.living(id, stated.map_or(&[], Household::members))?;
-                to_head.in_household(number.as_ref(), Some(named).filter(|_| head != at), others)
+                to_head.in_household(number.as_ref(), (head != at).then_some(named), others)
             }
             None => None,
         };
