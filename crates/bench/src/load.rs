@@ -174,7 +174,7 @@ pub(crate) async fn drain<T: Target>(
         callers.spawn(async move {
             let take = |left: u64| left.checked_sub(1);
             while left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, take)
                 .is_ok()
             {
                 let request = target.request(slot);

@@ -145,7 +145,7 @@ fn check_claims(values: Value, key: Arc<Jwk>, now: i64) -> Result<Claims, TokenE
 
 #[cfg(test)]
 mod tests {
-    use base64::prelude::{BASE64_URL_SAFE_NO_PAD as BASE64, Engine as _};
+    use base64::prelude::BASE64_URL_SAFE_NO_PAD as BASE64;
     use ring::hmac;
     use ring::signature::{Ed25519KeyPair, KeyPair as _};
     use serde_json::json;

@@ -131,7 +131,7 @@ pub fn a_host_is_killed_from_a_task_outside_while_its_tasks_spawn() {
         drop(host.spawn({
             let log = log.clone();
             async move {
-                for number in 0_u32.. {
+                for number in 0..=u32::MAX {
                     let log = log.clone();
                     drop(Simulated::spawn(async move {
                         assert_eq!(Host::current().unwrap().name(), "a");

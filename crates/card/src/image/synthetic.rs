@@ -21,15 +21,10 @@ pub fn portrait(seed: u64) -> Vec<u8> {
         }
     }
     // The seed is drawn as faint squares along the top, because metadata is not stored.
-    for (at, pixel) in pixels
-        .as_chunks_mut::<3>()
-        .0
-        .iter_mut()
-        .take(24 * 240)
-        .enumerate()
-    {
+    let (triples, _) = pixels.as_chunks_mut::<3>();
+    for (at, pixel) in triples.iter_mut().take(24 * 240).enumerate() {
         let bit = seed.unbounded_shr((at / (8 * 240) * 30 + at % 240 / 8) as u32) & 1;
-        pixel.fill(pixel[0] + bit as u8);
+        *pixel = [pixel[0] + bit as u8; 3];
     }
     let mut file = Vec::new();
     Encoder::new(&mut file, 90)

@@ -175,7 +175,7 @@ fn exponential(mean: Duration, rng: &mut impl RngExt) -> Duration {
 
 fn take_one(budget: &AtomicU64) -> bool {
     budget
-        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
+        .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
             left.checked_sub(1)
         })
         .is_ok()

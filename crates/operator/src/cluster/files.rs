@@ -57,8 +57,7 @@ pub enum BinaryError {
     NotFound { looked: String },
 }
 
-/// Finds the node's program: the given path, `BANYAND_BIN`, else beside the running program or one folder above it
-/// (tests run in `deps/`).
+/// Finds the node's program: the given path, `BANYAND_BIN`, else beside the running program.
 ///
 /// # Errors
 /// [`BinaryError`].
@@ -77,22 +76,17 @@ pub fn find_banyand(given: Option<&Path>) -> Result<PathBuf, BinaryError> {
         };
     }
     let here = std::env::current_exe().unwrap_or_default();
-    let candidates: Vec<PathBuf> = here
+    // Cargo puts a test in `build/PACKAGE/HASH/out`, below the folder of the programs.
+    let is_test = here.parent().is_some_and(|folder| folder.ends_with("out"));
+    let mut folders = here
         .ancestors()
         .skip(1)
-        .take(2)
-        .map(|folder| folder.join("banyand"))
-        .collect();
-    candidates
-        .iter()
-        .find(|path| path.is_file())
-        .cloned()
+        .step_by(4)
+        .take(if is_test { 2 } else { 1 });
+    folders
+        .find_map(|folder| Some(folder.join("banyand")).filter(|path| path.is_file()))
         .ok_or_else(|| BinaryError::NotFound {
-            looked: candidates
-                .iter()
-                .map(|path| path.display().to_string())
-                .collect::<Vec<_>>()
-                .join(", "),
+            looked: here.with_file_name("banyand").display().to_string(),
         })
 }
 

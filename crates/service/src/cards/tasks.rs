@@ -85,7 +85,6 @@ pub(crate) async fn delegate(
 
 impl Service {
     /// Runs a task that another voter has sent.
-    #[must_use]
     pub fn run_for_leader(
         self,
         task: CardTask,

@@ -56,7 +56,6 @@ impl Service {
     }
 
     /// Decides a batch from the outbox of `from`, which the caller has authenticated.
-    #[must_use]
     pub fn receive_outbox(&self, from: NodeId, request: VouchRequest) -> BoxFuture<'_, VouchReply> {
         Box::pin(async move {
             match decide(self, from, &request).await {

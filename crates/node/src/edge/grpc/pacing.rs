@@ -95,7 +95,7 @@ impl Pacer {
 
     fn take_interval(&self) -> bool {
         let left = &self.0.intervals_left;
-        left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
+        left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
             left.checked_sub(1)
         })
         .is_ok()

@@ -35,7 +35,6 @@ fn after(pause: Duration) -> Instant {
 impl Service {
     /// Lists a job at once, and returns the future that runs it until it is dropped. Give each job
     /// its own task, so that none can delay another.
-    #[must_use]
     pub fn run_job(&self, job: Job) -> BoxFuture<'static, ()> {
         let slot = self.jobs.register(v1::Job {
             name: job.name.clone(),

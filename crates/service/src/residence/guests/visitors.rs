@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use banyan_domain::units::Area;
-use banyan_domain::{CalendarDate, ShortStay, Timestamp, UnitsOn, View as _, ViewFault};
+use banyan_domain::{CalendarDate, ShortStay, Timestamp, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
 
 use super::Guests;
