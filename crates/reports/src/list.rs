@@ -60,10 +60,7 @@ impl<W: Target> List<W> {
         stay: Option<&v1::Stay>,
         units: &UnitNames,
     ) -> io::Result<()> {
-        let mut seat = Seat::of(person, &household);
-        if let Some(stay) = stay {
-            seat = seat.at(person, stay, units);
-        }
+        let seat = Seat::of(person, &household, stay, units);
         let cells = match stay.filter(|_| self.is_register) {
             Some(stay) => stay_cells(person, stay, units, self.wording),
             None => Row::of(person, household, stay, units, self.wording).cells,

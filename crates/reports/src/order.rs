@@ -6,7 +6,7 @@ use banyan_domain::HouseholdKey;
 use banyan_domain::residence::number::canonical;
 use banyan_wire::v1::{self, Relation};
 
-use crate::{Households, UnitNames, stays};
+use crate::{Households, UnitNames, row, stays};
 
 /// Rows are sorted in batches of this size. A scan already keeps a ward together, so a batch ends
 /// between two wards, unless it has grown to twice the size.
@@ -17,6 +17,7 @@ const BATCH_ROWS: usize = 50_000;
 pub struct Seat {
     /// The registry's id of the household, or 0.
     pub(crate) household: u64,
+    /// Today's ward of the permanent residence. Of a split ward, the main successor.
     ward: String,
     /// The household number as it is written.
     number: String,
@@ -37,38 +38,47 @@ struct Lodging {
     person: u64,
 }
 
-impl Seat {
-    /// The seat of a person, whose household is from [`Households::of`].
-    #[must_use]
-    pub fn of(person: &v1::PersonVersion, household: &v1::Household) -> Self {
-        let data = person.data.as_ref();
-        let home = data.and_then(|it| it.permanent_residence.as_ref());
-        let born = data.and_then(|it| it.birth_date);
-        Self {
-            household: Households::id_of(person),
-            ward: home.map(|it| it.ward.clone()).unwrap_or_default(),
-            number: household.number.clone(),
-            relation: household.relation(),
-            born: born.map(|it| [it.year, it.month, it.day]),
-            lodging: None,
-        }
-    }
-
-    /// The seat of a temporary resident: by the address of the stay, and then by household.
-    #[must_use]
-    pub fn at(mut self, person: &v1::PersonVersion, stay: &v1::Stay, units: &UnitNames) -> Self {
+impl Lodging {
+    fn of(person: &v1::PersonVersion, stay: &v1::Stay, units: &UnitNames) -> Self {
         let dated = stays::place(stay);
         let detail = &dated.0.detail;
         let numbers = detail.split(|sign: char| !sign.is_ascii_digit());
-        self.lodging = Some(Lodging {
+        Self {
             ward: units.wards(&dated).join(" "),
             street: canonical(detail).replace(|sign: char| !sign.is_alphabetic(), ""),
             numbers: numbers.filter_map(|digits| digits.parse().ok()).collect(),
-            household: self.household,
-            born: self.born,
+            household: Households::id_of(person),
+            born: born(person),
             person: person.person_id,
-        });
-        self
+        }
+    }
+}
+
+fn born(person: &v1::PersonVersion) -> Option<[u32; 3]> {
+    let date = person.data.as_ref()?.birth_date?;
+    Some([date.year, date.month, date.day])
+}
+
+impl Seat {
+    /// The seat of a person, whose household is from [`Households::of`]. A temporary resident has
+    /// a `stay`. `units` must have learned the person's page.
+    #[must_use]
+    pub fn of(
+        person: &v1::PersonVersion,
+        household: &v1::Household,
+        stay: Option<&v1::Stay>,
+        units: &UnitNames,
+    ) -> Self {
+        let [home, ..] = row::places(person);
+        let ward = units.wards(&home).first().copied().map(str::to_owned);
+        Self {
+            household: Households::id_of(person),
+            ward: ward.unwrap_or_default(),
+            number: household.number.clone(),
+            relation: household.relation(),
+            born: born(person),
+            lodging: stay.map(|stay| Lodging::of(person, stay, units)),
+        }
     }
 
     /// The household's number, or else `#` and its id. After sorting, all members have the same.
@@ -119,9 +129,10 @@ impl Batch {
     }
 }
 
-/// Sorts by ward and then as a scan orders households, so that 9 precedes 10. All members of a
-/// household take the ward and number of its first numbered member, because their forms may spell
-/// both differently. Temporary residents are sorted as [`Seat::at`] says.
+/// Sorts by today's ward and then as a scan orders households, so that 9 precedes 10. All members
+/// of a household take the ward and number of its first numbered member, because their forms may
+/// spell both differently. Temporary residents are sorted by the address of the stay, and then by
+/// household.
 pub fn sort_by_household<T>(rows: &mut [(Seat, T)]) {
     let mut leaders = HashMap::<u64, Seat>::new();
     let claim = |it: &Seat| (it.number.is_empty(), it.rank());

@@ -5,6 +5,7 @@ use tempfile::NamedTempFile;
 
 use crate::{Export, Format, Sheet, Wording};
 
+mod merged_ward;
 mod round_trip;
 
 fn resident(pin: &str, household: &str, relation: Relation, detail: &str) -> v1::PersonVersion {

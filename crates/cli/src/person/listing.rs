@@ -38,9 +38,8 @@ impl Listing {
         session: &Session,
         page: &v1::ScanPersonsResponse,
     ) -> Result<(), Failure> {
-        if self.is_temporary {
-            self.units.learn_page(session, page).await?;
-        } else {
+        self.units.learn_page(session, page).await?;
+        if !self.is_temporary {
             for person in &page.persons {
                 self.households.learn(session, person, &self.scan).await?;
             }
@@ -48,18 +47,18 @@ impl Listing {
         let unknown = v1::Stay::default();
         for (at, person) in page.persons.iter().enumerate() {
             let household = self.households.of(person).unwrap_or_default();
-            let seat = Seat::of(person, &household);
-            let (seat, cells) = if self.is_temporary {
-                let stay = page.stays.get(at).unwrap_or(&unknown);
-                let cells = stay_cells(person, stay, &self.units, Wording::Keys);
-                (seat.at(person, stay, &self.units), cells)
+            let stay = page.stays.get(at).unwrap_or(&unknown);
+            let stay = self.is_temporary.then_some(stay);
+            let seat = Seat::of(person, &household, stay, &self.units);
+            let cells = if let Some(stay) = stay {
+                stay_cells(person, stay, &self.units, Wording::Keys)
             } else {
                 let relation =
                     record::residence::relation(household.relation(), &household.relation_text);
                 let mut cells = vec![relation];
                 cells.extend(record::identity(person));
                 cells.push(person.version.to_string());
-                (seat, cells)
+                cells
             };
             let complete = self.batch.push(seat, cells);
             self.print(complete);

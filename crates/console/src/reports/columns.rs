@@ -2,7 +2,9 @@
 
 use banyan_domain::PersonField;
 use banyan_domain::units::PlaceOf;
-use banyan_reports::{Households, STAY_COLUMNS, Seat, StayColumn, host_text, stay_recorded_on};
+use banyan_reports::{
+    Households, STAY_COLUMNS, Seat, StayColumn, UnitNames, host_text, stay_recorded_on,
+};
 use banyan_wire::v1::{self, Relation};
 use maud::{Markup, html};
 
@@ -166,7 +168,7 @@ impl Entry<'_> {
         self.stay?.passport.as_ref()
     }
 
-    pub(super) fn row(&self, page: &Page, columns: &[Column]) -> (Seat, Row) {
+    pub(super) fn row(&self, page: &Page, columns: &[Column], units: &UnitNames) -> (Seat, Row) {
         let visit = self.stay.filter(|it| it.passport.is_some());
         let is_readable = visit.is_none() && self.person.withheld.is_empty();
         let row = Row {
@@ -175,7 +177,8 @@ impl Entry<'_> {
             visit: visit.map(|it| it.stay),
             has_household: Households::id_of(self.person) != 0,
         };
-        (Seat::of(self.person, &self.household()), row)
+        let seat = Seat::of(self.person, &self.household(), self.term, units);
+        (seat, row)
     }
 }
 

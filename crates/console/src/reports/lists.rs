@@ -2,7 +2,7 @@
 
 use axum::extract::Path;
 use banyan_domain::AreaCode;
-use banyan_reports::{Export, Format, Households, Seat, Wording, sort_by_household};
+use banyan_reports::{Export, Format, Households, Seat, UnitNames, Wording, sort_by_household};
 use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::person::date_to_wire;
@@ -163,6 +163,18 @@ impl List {
         }
     }
 
+    /// Whether it has the order of the exports. The other lists keep that of their scan.
+    fn is_by_household(&self) -> bool {
+        matches!(self.0, "residents" | "temporary")
+    }
+
+    async fn sort(&self, page: &Page, rows: &mut [(Seat, Row)]) {
+        if self.is_by_household() {
+            let size = Size::Records(rows.len());
+            page.compute(size, || sort_by_household(rows)).await;
+        }
+    }
+
     /// The length of the list, if the registry keeps a count of it.
     fn total(&self, input: &Input, counted: &v1::UnitQuality) -> Option<u64> {
         let mut named = counted.missing.iter().chain(&counted.findings);
@@ -219,7 +231,7 @@ impl List {
         &self,
         page: &Page,
         input: &Input,
-        total: Option<u64>,
+        mut total: Option<u64>,
     ) -> Result<Output, ErrorDetail> {
         let request = self.request(page, input)?;
         let (format, seen) = (
@@ -239,7 +251,7 @@ impl List {
         if format.is_some() || input.checked("whole") {
             download::check_size(page, total.unwrap_or(0) as usize)?;
         }
-        let (mut rows, cursor) = match format {
+        let (rows, cursor) = match format {
             Some(format) => {
                 return download::in_turn(Box::pin(self.file(page, &request, &name, format))).await;
             }
@@ -247,6 +259,15 @@ impl List {
                 download::in_turn(Box::pin(self.all(page, &request))).await?,
                 String::new(),
             ),
+            // The scan is not in the order of this list, so each page is cut from the whole.
+            None if self.0 == "temporary" => {
+                let all = Box::pin(self.all(page, &request)).await?;
+                let has_more = all.len() > seen + PAGE_SIZE as usize;
+                total = Some(all.len() as u64);
+                let rows = all.into_iter().skip(seen).take(PAGE_SIZE as usize);
+                let cursor = if has_more { "more" } else { "" };
+                (Vec::from_iter(rows), cursor.to_owned())
+            }
             None => {
                 let resume = hex::decode(input.get("cursor")).unwrap_or_default().into();
                 let found = page
@@ -258,19 +279,13 @@ impl List {
                     })
                     .await?;
                 page.saw(found.as_of.as_ref());
-                (
-                    self.rows(page, &request, &found).await?,
-                    hex::encode(&found.resume),
-                )
+                let mut rows = self.rows(page, &request, &found).await?;
+                self.sort(page, &mut rows).await;
+                (rows, hex::encode(&found.resume))
             }
         };
         let size = Size::Records(rows.len());
-        let render = || {
-            if self.0 == "residents" {
-                sort_by_household(&mut rows);
-            }
-            columns::table(page, &self.columns(), &rows, seen)
-        };
+        let render = || columns::table(page, &self.columns(), &rows, seen);
         let table = page.compute(size, render).await;
         let last = seen + rows.len();
         let total = total.or(cursor.is_empty().then_some(last as u64));
@@ -316,7 +331,10 @@ impl List {
         request: &ScanPersonsRequest,
         found: &v1::ScanPersonsResponse,
     ) -> Result<Vec<(Seat, Row)>, ErrorDetail> {
-        let mut households = Households::default();
+        let (mut households, mut units) = (Households::default(), UnitNames::default());
+        if self.is_by_household() {
+            Box::pin(units.learn_page(page, found)).await?;
+        }
         if self.0 == "residents" {
             for person in &found.persons {
                 households.learn(page, person, request).await?;
@@ -333,7 +351,7 @@ impl List {
                     term: found.stays.get(at),
                     households: &households,
                 };
-                Some(entry.row(page, &columns))
+                Some(entry.row(page, &columns, &units))
             });
             let (nobody, no_data) = (v1::PersonVersion::default(), v1::PersonData::default());
             let visitors = found.visitors.iter().map(|stay| {
@@ -345,7 +363,7 @@ impl List {
                     term: None,
                     households: &households,
                 };
-                entry.row(page, &columns)
+                entry.row(page, &columns, &units)
             });
             Vec::from_iter(rows.chain(visitors))
         };
@@ -363,6 +381,7 @@ impl List {
             rows.extend(self.rows(page, request, &found).await?);
             download::check_size(page, rows.len())?;
         }
+        self.sort(page, &mut rows).await;
         Ok(rows)
     }
 

@@ -160,4 +160,27 @@ test("offices list, print and download, and an auditor sees it", async (t) => {
     const { records } = JSON.parse(await centre("audit list --limit 9999 --json"));
     assert.equal((await download(page)).trim().split("\n").length, records.length + 1);
   });
+
+  await t.test("temporary residents are in the order of their addresses across pages", async () => {
+    // More than a page, registered in the opposite order.
+    const tenants = [];
+    for (let house = 52; house > 0; house--) {
+      const pin = await born("Trọ", "16681");
+      await file(`household register ${pin} --place 16681:${100 + house}`);
+      await file(`stay register ${pin} --place 00004:${house} --from ${day(-1)} --until ${day(90)}`);
+      tenants.unshift(pin);
+    }
+    const check = (pins) => assert.deepEqual(pins.filter((it) => tenants.includes(it)), tenants);
+    await ward.goto("/console/lists/temporary");
+    const paged = await numbers(ward);
+    assert.equal(paged.length, 50);
+    while (await ward.getByRole("button", { name: "Next page" }).count()) {
+      await follow(ward, "Next page");
+      paged.push(...(await numbers(ward)));
+    }
+    check(paged);
+    await follow(ward, "Show all for printing");
+    assert.deepEqual(await numbers(ward), paged);
+    check((await download(ward)).match(/\d{12}/g));
+  });
 });
