@@ -1,5 +1,6 @@
 //! `banyan person correct`: replaces the given fields of a record and keeps the others.
 
+use banyan_domain::PersonField;
 use banyan_wire::person::{places_mut, set_stay_street};
 use banyan_wire::v1::{self, command::Kind, consistency::Level};
 use clap::{ArgGroup, Args};
@@ -8,7 +9,7 @@ use crate::mistakes::duplicate::field;
 use crate::residence::household::to_head;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
-use crate::shell::field_flags::{FieldFlags, GROUP};
+use crate::shell::field_flags::{FieldFlags, GROUP, flag};
 use crate::shell::global::Global;
 use crate::shell::input::{Faults, whose};
 use crate::shell::paper::{BY_COURT, Paper, civil};
@@ -138,7 +139,7 @@ fn command_of(
     mut data: v1::PersonData,
     faults: &mut Faults,
 ) -> v1::Command {
-    correct.items.apply(&mut data, faults);
+    correct.apply_items(&mut data, faults);
     correct.apply_streets(&mut data, faults);
     let relation = correct.relation.as_deref();
     let relation = relation.map(|words| to_head("--relation", words, faults));
@@ -173,6 +174,18 @@ fn command_of(
 }
 
 impl Correct {
+    /// A household is corrected only while a form states it. A registration replaces that form's.
+    fn apply_items(&self, data: &mut v1::PersonData, faults: &mut Faults) {
+        let is_stated = data.household.is_some();
+        self.items.apply(data, faults);
+        let mut given = self.items.0.iter().map(|(entry, _)| *entry);
+        if !is_stated && let Some(entry) = given.find(|it| it.field == PersonField::Household) {
+            data.household = None;
+            let rule = "no form states this person's household; see `banyan household --help`";
+            faults.add(&format!("--{}", flag(entry)), rule);
+        }
+    }
+
     fn apply_streets(&self, data: &mut v1::PersonData, faults: &mut Faults) {
         match (&self.street, &mut data.permanent_residence) {
             (Some(street), Some(home)) => home.detail.clone_from(street),
@@ -274,6 +287,39 @@ mod tests {
         assert_eq!([father.pin, father.cmnd], ["001060000002", ""]);
         assert_eq!(data.mother, None);
         assert!(typed(&items[2..]).is_err());
+    }
+
+    #[test]
+    fn a_household_is_corrected_only_while_a_form_states_it() {
+        let items = [
+            "--head",
+            "Lò Sơn",
+            "--head-pin",
+            "",
+            "--household-number",
+            "H-2",
+        ];
+        let correct = typed(&items).unwrap();
+        let household = |name: &str, pin: &str, number: &str| v1::Household {
+            number: number.into(),
+            relation: v1::Relation::Child.into(),
+            head: Some(v1::RelatedPerson {
+                name: banyan_wire::text::split_name(name),
+                pin: pin.into(),
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        let (mut data, mut faults) = (record(), Faults::default());
+        data.household = Some(household("Lò San", "001060000001", "H-1"));
+        correct.apply_items(&mut data, &mut faults);
+        assert!(faults.0.is_empty());
+        assert_eq!(data.household, Some(household("Lò Sơn", "", "H-2")));
+
+        let mut registered = record();
+        correct.apply_items(&mut registered, &mut faults);
+        assert_eq!(faults.0.len(), 1);
+        assert_eq!(registered, record());
     }
 
     #[test]

@@ -128,6 +128,8 @@ pub(crate) fn flag(entry: Entry) -> String {
     let name = match (info.kind, entry.part) {
         _ if entry.field == PersonField::Nationalities => "nationality".to_owned(),
         (FieldKind::Contact, part) => part.to_owned(),
+        (FieldKind::Household, "head.name") => "head".to_owned(),
+        (FieldKind::Household, "head.pin") => "head_pin".to_owned(),
         (_, "" | "name") => info.name.to_owned(),
         (_, part) => format!("{}_{part}", info.name),
     };
@@ -147,6 +149,9 @@ fn title(entry: Entry) -> String {
         ("cmnd", "") => "Number of the old identity card (CMND)".into(),
         ("mobile", _) => "Mobile number: 0912345678, or with + and the country code".into(),
         ("email", _) => "E-mail address".into(),
+        (_, "head.name") => "Head of the household that the collection form names".into(),
+        (_, "head.pin") => "That head's PIN; empty removes it".into(),
+        (_, "number") => "Household number on the collection form".into(),
         (_, "") => field,
         (_, "pin") => format!("{field}'s PIN"),
         (_, part) => format!("{field}'s {part}"),
@@ -160,7 +165,7 @@ fn value_name(entry: Entry) -> String {
         Slot::Place(_) => "place",
         _ if matches!(entry.name(), "cmnd" | "mobile") => "number",
         _ if entry.name() == "email" => "address",
-        _ => entry.name().rsplit('_').next().unwrap_or_default(),
+        _ => entry.name().rsplit(['_', '.']).next().unwrap_or_default(),
     };
     name.to_uppercase()
 }

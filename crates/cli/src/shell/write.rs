@@ -243,7 +243,7 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
             }
             "TOO_MANY_CANDIDATES" => ": check for a missed duplicate, relative or household",
             "HEAD_NOT_FOUND" => {
-                ": enter the head, correct the household on this form, or use `household join`"
+                ": enter the head, correct the form with `person correct`, or use `household join`"
             }
             "MERGE_CONFLICT" => ": the two records differ",
             _ => ": kept as written",

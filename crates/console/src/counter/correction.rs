@@ -253,6 +253,7 @@ async fn version(
 fn label(page: &Page, item: &FieldInfo) -> &'static str {
     match item.field {
         PersonField::Contact => page.t("civil.contact"),
+        PersonField::Household => page.t("civil.form_household"),
         _ => page.t(&format!("field.{}", item.name)),
     }
 }
@@ -260,9 +261,11 @@ fn label(page: &Page, item: &FieldInfo) -> &'static str {
 /// The items that a correction can change. Of a registered residence, only the street address is.
 fn items(subject: &v1::PersonVersion) -> impl Iterator<Item = &'static FieldInfo> + use<> {
     let is_registered = subject.residence.iter().any(|it| !it.from_forms);
-    FIELDS.iter().filter(move |it| {
-        Entry::of(it).next().is_some()
-            && !(is_registered && it.field == PersonField::PermanentResidence)
+    let is_stated = subject.data.iter().any(|it| it.household.is_some());
+    FIELDS.iter().filter(move |it| match it.field {
+        PersonField::PermanentResidence => !is_registered,
+        PersonField::Household => is_stated && !is_registered,
+        _ => Entry::of(it).next().is_some(),
     })
 }
 

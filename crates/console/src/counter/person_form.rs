@@ -34,6 +34,7 @@ pub(super) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
             Field::select(path, label, choices.collect())
         }
         Slot::Number(_) if entry.part == "pin" => relatives::number_field(input, info),
+        Slot::Number(_) if entry.part == "head.pin" => Field::person(path, label),
         Slot::Country(_) => Field::country(path, label),
         Slot::Number(_) => Field::digits(path, label),
         Slot::Countries(_) => Field::countries(path, label),
@@ -55,7 +56,7 @@ pub(super) fn name_warnings(page: &Page, input: &Input) -> Markup {
         first.chain(word.chars().skip(1)).collect()
     };
     html! {
-        @for entry in Entry::all().filter(|it| it.name() == "name") {
+        @for entry in Entry::all().filter(|it| matches!(it.name(), "name" | "head.name")) {
             @let typed = ui::name(input.name(&entry.path()).as_ref());
             @let usual = ui::join(" ", typed.split(' ').map(capitalised));
             @if usual != typed { p.notice.warn { (page.tf("civil.lower_case", &[&typed, &usual])) } }
@@ -157,6 +158,31 @@ mod tests {
                 "{typed}"
             );
         }
+    }
+
+    #[test]
+    fn the_head_and_number_of_a_form_are_edited_and_its_relation_stays() {
+        let form = |name: &str, pin: &str, number: &str| v1::PersonData {
+            household: Some(v1::Household {
+                number: number.into(),
+                relation: v1::Relation::Child.into(),
+                head: Some(v1::RelatedPerson {
+                    name: split_name(name),
+                    pin: pin.into(),
+                    ..Default::default()
+                }),
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        let mut data = form("Lò Văn San", "", "H-1");
+        let mut input = filled(data.clone());
+        assert_eq!(input.get("household.head.name"), "Lò Văn San");
+        input.set("household.head.name", "Lò Văn Sơn");
+        input.set("household.head.pin", "001060000001");
+        input.set("household.number", "H-2");
+        apply_edits(&mut data, &input, Entry::all());
+        assert_eq!(data, form("Lò Văn Sơn", "001060000001", "H-2"));
     }
 
     #[test]

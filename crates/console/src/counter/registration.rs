@@ -207,7 +207,14 @@ pub(super) fn adult(page: &Page, input: &mut Input) -> Draft {
             .hint("civil.birth_place_hint"),
     ]);
     fields.extend(entries(PLACES).map(control));
-    let placed = [PERSONAL, PLACES, FAMILY, &[BirthRegistrationPlace]].concat();
+    // The household is registered afterwards, in its own form.
+    let placed = [
+        PERSONAL,
+        PLACES,
+        FAMILY,
+        &[BirthRegistrationPlace, Household],
+    ]
+    .concat();
     let rest: Vec<_> = Entry::all()
         .filter(|it| !placed.contains(&it.field))
         .collect();

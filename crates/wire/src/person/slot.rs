@@ -75,7 +75,7 @@ impl Slot<'_> {
         Ok(())
     }
 
-    /// Returns the part of this protobuf name, creating the field if it is absent. Returns the
+    /// Returns the part at this protobuf path, creating the field if it is absent. Returns the
     /// slot itself if it has no such part.
     fn part(self, part: &str) -> Self {
         match (self, part) {
@@ -93,6 +93,13 @@ impl Slot<'_> {
             (Self::Relative(it), "nationality") => {
                 Self::Country(&mut it.get_or_insert_default().nationality)
             }
+            (Self::Household(it), "head.name") => {
+                Self::Relative(&mut it.get_or_insert_default().head).part("name")
+            }
+            (Self::Household(it), "head.pin") => {
+                Self::Relative(&mut it.get_or_insert_default().head).part("pin")
+            }
+            (Self::Household(it), "number") => Self::Text(&mut it.get_or_insert_default().number),
             (Self::Contact(it), "mobile") => Self::Text(&mut it.get_or_insert_default().mobile),
             (Self::Contact(it), "email") => Self::Text(&mut it.get_or_insert_default().email),
             (whole, _) => whole,
@@ -105,18 +112,19 @@ impl Slot<'_> {
 pub struct Entry {
     /// The field.
     pub field: PersonField,
-    /// The protobuf name of the part, or empty for the whole field.
+    /// The protobuf path of the part, or empty for the whole field.
     pub part: &'static str,
 }
 
 impl Entry {
-    /// The entries that a correction offers for a field. Stays and households have none, because
-    /// they have their own commands.
+    /// The entries that a correction offers for a field. Stays have none, because they have their
+    /// own commands. The relation to the head is corrected by `CorrectPerson.relation`.
     pub fn of(info: &FieldInfo) -> impl Iterator<Item = Self> + use<> {
         let parts: &[&str] = match info.kind {
             FieldKind::Relative => &["name", "pin", "cmnd", "nationality"],
             FieldKind::Contact => &["mobile", "email"],
-            FieldKind::Stay | FieldKind::Household => &[],
+            FieldKind::Household => &["head.name", "head.pin", "number"],
+            FieldKind::Stay => &[],
             _ => &[""],
         };
         let field = info.field;
@@ -180,6 +188,12 @@ pub fn drop_empty(data: &mut v1::PersonData) {
             Slot::Place(it) => prune(it),
             Slot::Relative(it) => prune(it),
             Slot::Contact(it) => prune(it),
+            Slot::Household(it) => {
+                if let Some(household) = it.as_mut() {
+                    prune(&mut household.head);
+                }
+                prune(it);
+            }
             _ => {}
         }
     }

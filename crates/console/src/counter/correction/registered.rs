@@ -58,10 +58,8 @@ impl Chosen {
             input.set(STAY_FROM, ui::date(stay.from.as_ref()));
         }
         if self.relation
-            && let Some(member) = seat(page, subject).await?
+            && let Some([choice, text]) = shown_relation(page, subject).await?
         {
-            let sex = person::sex(subject);
-            let [choice, text] = relation::answers(member.relation(), &member.relation_text, sex);
             input.set(RELATION, choice);
             input.set("relation_text", text);
             input.set(SHOWN, relation_key(input));
@@ -110,15 +108,22 @@ fn relation_key(input: &Input) -> String {
     format!("{}:{}", input.get(RELATION), input.get("relation_text"))
 }
 
-/// The person's place in their household, unless they are its head.
-async fn seat(
+/// The answers for a member's relation to the head. One who is in no household yet has the form's.
+async fn shown_relation(
     page: &Page,
     subject: &v1::PersonVersion,
-) -> Result<Option<v1::HouseholdMember>, ErrorDetail> {
+) -> Result<Option<[String; 2]>, ErrorDetail> {
+    let sex = person::sex(subject);
+    if subject.residence.iter().all(|it| it.household_id == 0) {
+        let stated = subject.data.as_ref().and_then(|it| it.household.as_ref());
+        let stated = stated.filter(|it| it.head.is_some());
+        return Ok(stated.map(|it| relation::answers(it.relation(), &it.relation_text, sex)));
+    }
     let mut members = read_members(page, subject).await?.into_iter();
     let own = members
         .find(|it| it.pin == subject.pin && ui::name(it.name.as_ref()) == person::name(subject));
-    Ok(own.filter(|it| it.relation() != v1::Relation::Head))
+    let member = own.filter(|it| it.relation() != v1::Relation::Head);
+    Ok(member.map(|it| relation::answers(it.relation(), &it.relation_text, sex)))
 }
 
 /// The items that a record offers, each with its label.
@@ -134,7 +139,7 @@ pub(super) async fn offered(
         .data
         .iter()
         .any(|it| it.temporary_residence.is_some());
-    let is_member = home.is_some() && seat(page, subject).await?.is_some();
+    let is_member = shown_relation(page, subject).await?.is_some();
     let items = [
         home.is_some_and(|it| !it.from_forms)
             .then_some((STREET, "civil.street")),
