@@ -259,8 +259,9 @@ impl List {
                 download::in_turn(Box::pin(self.all(page, &request))).await?,
                 String::new(),
             ),
-            // The scan is not in the order of this list, so each page is cut from the whole.
-            None if self.0 == "temporary" => {
+            // The scan is not in the order of this list, so each page is cut from the whole. A
+            // province, whose code has two digits, is too large for that.
+            None if self.0 == "temporary" && request.unit.len() > 2 => {
                 let all = Box::pin(self.all(page, &request)).await?;
                 let has_more = all.len() > seen + PAGE_SIZE as usize;
                 total = Some(all.len() as u64);

@@ -26,7 +26,7 @@ fn turmoil(seed: u64) -> (Counters, Vec<Event>) {
                 let net = net.clone();
                 let mut random = ChaCha8Rng::seed_from_u64(seed << 16 | life << 8 | id << 4 | task);
                 drop(host.spawn(async move {
-                    for request in 0..=u32::MAX {
+                    for request in 0..=u64::MAX {
                         let to = random.random_range(0..4);
                         let lane = if random.random() { STREAM } else { CALLS };
                         let call = net.call(id, to, lane, 5000, MS * 300, request);
