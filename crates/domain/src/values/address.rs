@@ -279,7 +279,7 @@ fn compare_words(one: &str, other: &str) -> Agreement {
 }
 
 /// Returns each significant word between spaces, folded and without leading zeros.
-fn words(text: &str) -> String {
+pub(crate) fn words(text: &str) -> String {
     let mut words = String::new();
     for word in text.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation() && it != '/')
     {

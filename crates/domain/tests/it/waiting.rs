@@ -71,6 +71,33 @@ fn forms_meet_by_the_meaning_of_the_number_in_any_order() {
 }
 
 #[test]
+fn a_short_number_is_found_under_another_spelling_of_the_street() {
+    let forms = |of_head: &str, of_child: &str| {
+        let [of_head, of_child] = [of_head, of_child].map(|street| format!("16663/{street}"));
+        [head("7", &of_head), child("7", &of_child)]
+    };
+    for (of_head, of_child) in [
+        ("Số 12 đường Lê Lợi", "12 Lê Lợi"),
+        ("TDP 03", "Tổ dân phố 3"),
+    ] {
+        let [head, child] = forms(of_head, of_child);
+        for level in LEVELS {
+            for forms in [[&head, &child], [&child, &head]] {
+                assert!(is_joined(&entered(level, forms)), "{level} {forms:?}");
+            }
+        }
+    }
+    for (of_head, of_child, joins) in [
+        ("Số 12 đường Lê Lợi", "So 12 duong Le Loi", true),
+        ("Số 12 đường Lê Lợi", "120 Lê Lợi", false),
+        ("Thôn Đông Dương", "Thôn Đông", false),
+    ] {
+        let registry = entered(FeatureLevel::LATEST, forms(of_head, of_child).each_ref());
+        assert_eq!(is_joined(&registry), joins, "{of_child}");
+    }
+}
+
+#[test]
 fn a_member_has_a_task_until_joining_or_dying() {
     let forms = [head("7", HOME), child("7", "16663/Xóm Chùa")];
     for level in LEVELS {

@@ -6,7 +6,8 @@ use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Staged;
-use crate::indexes::{Numbers, Term, streets};
+use crate::indexes::streets::{self, Street};
+use crate::indexes::{Numbers, Term};
 use crate::person::rules::earlier_record::other_ward_codes;
 use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
@@ -32,7 +33,7 @@ pub(crate) fn claims_headship(person: &PersonVersion) -> bool {
 pub(crate) struct Head {
     at: At,
     /// See [`streets::only_at`].
-    only_at: Option<String>,
+    only_at: Option<Street>,
 }
 
 /// What a search for heads has found.
@@ -176,12 +177,16 @@ impl Family<'_> {
             self.heads
                 .insert(searches.clone(), Heads { found, is_partial });
         }
-        let address = streets::folded_street(&data.permanent_residence);
+        let address = Street::of(&data.permanent_residence, self.numbers());
+        let is_at_address = |head: &&Head| {
+            let both = head.only_at.as_ref().zip(address.as_ref());
+            both.is_none_or(|(theirs, ours)| theirs.is_same(ours))
+        };
         let heads = self.heads.get(&searches);
         let found = heads
             .into_iter()
             .flat_map(|it| &it.found)
-            .filter(|it| it.only_at.is_none() || address.is_none() || it.only_at == address)
+            .filter(is_at_address)
             .map(|it| it.at)
             .filter(|other| *other != at && !self.after(*other).is_closed())
             .collect();
