@@ -37,7 +37,7 @@ use crate::person::{
 use crate::v1::{self, command::Kind};
 use crate::{directory, drafts, moves};
 
-pub(crate) use residence::{read_to_head, words};
+pub(crate) use residence::{read_household_number, read_to_head, words};
 pub(crate) use units::read_reform;
 pub use units::reform_to_wire;
 

@@ -10,7 +10,7 @@ use banyan_domain::{
     Relation, RelationToHead, TemporaryStay, Text, Timestamp,
 };
 
-use crate::command::{read_to_head, words};
+use crate::command::{read_household_number, read_to_head, words};
 use crate::gather::Gather;
 use crate::internal_v1::StoredMove;
 use crate::person::{
@@ -48,7 +48,7 @@ pub(crate) fn read_request(request: &v1::RequestMove) -> Result<RequestMove, Fau
             None => Destination::NewHousehold(place),
         })
     };
-    let number = gather.optional("number", &request.number, Text::new);
+    let number = gather.optional("number", &request.number, read_household_number);
     if number.is_some() && (joins || request.until.is_some()) {
         gather.add("number", reasons::MOVE_NUMBER);
     }

@@ -148,6 +148,7 @@ crate::reason_table! {
     TIME_RANGE = "must be between 1970 and the end of the range";
     MOVERS = "must name 1 to {} persons";
     DESTINATION = "must not be set with a place or a last day";
+    NUMBER_IS_ID = "must not begin with #, which marks a household without a number";
     MOVE_NUMBER = "must be set only for a new household";
     MOVER_RELATION = "must not be set for the head or a temporary residence";
     EVENT_KINDS = "must name at least one kind of event";

@@ -1,6 +1,7 @@
 //! Commands about where somebody lives.
 
-use banyan_domain::values::reasons;
+use banyan_domain::residence::number::{HouseholdNumber, canonical};
+use banyan_domain::values::{FaultReason, reasons};
 use banyan_domain::{
     AbsenceCase, AmendStay, Command, EndResidence, EndStay, JoinHousehold, NewMember, NotifyStay,
     Pin, RegisterHousehold, RegisterStay, Relation, RelationToHead, ResidenceEnding, StayId,
@@ -18,12 +19,21 @@ use crate::v1::{self, command::Kind};
 /// Members that a command may name beside the head.
 const OTHERS_MAX: usize = banyan_domain::values::limits::HOUSEHOLD_MEMBERS_MAX - 1;
 
+/// Reads a number that an office gives. Lists and searches would take `#12` for a household's id.
+pub(crate) fn read_household_number(text: &str) -> Result<HouseholdNumber, FaultReason> {
+    let number = HouseholdNumber::new(text)?;
+    if canonical(number.as_str()).starts_with('#') {
+        return Err(reasons::NUMBER_IS_ID);
+    }
+    Ok(number)
+}
+
 pub(super) fn read_household(register: &v1::RegisterHousehold) -> Result<Command, Faults> {
     let mut gather = Gather::default();
     let pin = gather.value("pin", Pin::parse(&register.pin));
     let place = gather.maybe("place", register.place.as_ref(), read_place);
     let date = gather.required("date", register.date.as_ref(), read_date);
-    let number = gather.optional("number", &register.number, Text::new);
+    let number = gather.optional("number", &register.number, read_household_number);
     if register.members.len() > OTHERS_MAX {
         let count = register.members.len();
         gather.add("members", reasons::OTHERS_MAX.with(&[&count, &OTHERS_MAX]));

@@ -35,6 +35,31 @@ fn fields(command: &v1::Command) -> Vec<String> {
 }
 
 #[test]
+fn a_given_household_number_cannot_look_like_an_id() {
+    for (number, is_refused) in [("#3", true), (" # 3", true), ("3", false)] {
+        let register = v1::RegisterHousehold {
+            number: number.to_owned(),
+            ..Default::default()
+        };
+        let request = v1::RequestMove {
+            members: vec![v1::Newcomer::default()],
+            number: number.to_owned(),
+            ..Default::default()
+        };
+        for kind in [
+            Kind::RegisterHousehold(register.into()),
+            Kind::RequestMove(request.into()),
+        ] {
+            let faults = fields(&command(kind));
+            let is_named = faults
+                .iter()
+                .any(|field| field == "number" || field.ends_with(".number"));
+            assert_eq!(is_named, is_refused, "{number}: {faults:?}");
+        }
+    }
+}
+
+#[test]
 fn every_fault_is_named_by_its_path() {
     let data = v1::PersonData {
         name: name(""),
