@@ -79,7 +79,7 @@ impl Revert {
         let (Filing { paper, write }, mut faults) = (self.filing, Faults::default());
         let command = paper.carries(form, kind, &mut faults);
         write::check(&command, faults.0)?;
-        let (_, key, outcome) = write::decide(global, &write, command).await?;
+        let (session, key, outcome) = write::decide(global, &write, command).await?;
         if let Some(v1::outcome::Result::Rejected(rejected)) = &outcome.result {
             let annuls_death = event == Some(CommandName::RecordDeath) && date.is_none();
             let decides = !(self.request || self.withdraw);
@@ -96,7 +96,7 @@ impl Revert {
             return Err(dependent(rejected, &versions, annuls_death)
                 .unwrap_or_else(|| explain(rejected, requestable)));
         }
-        let exit = write::report(global, &write, &key, &outcome)?;
+        let exit = write::report(global, &session, &write, &key, &outcome).await?;
         if self.request && !write.dry_run && !global.json {
             note("Nothing changes until another officer repeats this without --request.");
         }

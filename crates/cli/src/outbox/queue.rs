@@ -68,7 +68,9 @@ impl Queue {
         let (session, _, outcome) = write::decide(global, &write, command)
             .await
             .map_err(advise)?;
-        let exit = write::report(global, &write, &key, &outcome).map_err(advise)?;
+        let exit = write::report(global, &session, &write, &key, &outcome)
+            .await
+            .map_err(advise)?;
         let saved = (!write.dry_run).then_some(&outcome);
         guests.print(&session, saved).await;
         Ok(exit)
@@ -97,7 +99,7 @@ impl Queue {
         };
         match result {
             Ok(SubmittedOrQueued::Submitted(it)) => {
-                let exit = write::report(global, write, &key, &it.outcome)?;
+                let exit = write::report(global, &session, write, &key, &it.outcome).await?;
                 let saved = (!write.dry_run).then_some(&it.outcome);
                 guests.print(&session, saved).await;
                 if write.dry_run {

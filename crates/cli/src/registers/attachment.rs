@@ -163,7 +163,7 @@ async fn add(global: &Global, add: Add) -> Result<Exit, Failure> {
         &mut faults,
     );
     check(&command, faults.0)?;
-    let (_, key, outcome) = decide(global, &write, command).await?;
+    let (session, key, outcome) = decide(global, &write, command).await?;
     match &outcome.result {
         Some(v1::outcome::Result::Accepted(accepted)) if !write.dry_run => {
             let shape = Attached {
@@ -175,7 +175,7 @@ async fn add(global: &Global, add: Add) -> Result<Exit, Failure> {
             });
             Ok(Exit::Done)
         }
-        _ => report(global, &write, &key, &outcome),
+        _ => report(global, &session, &write, &key, &outcome).await,
     }
 }
 

@@ -207,7 +207,7 @@ pub(super) async fn send(
     let (session, key, outcome) = write::decide(global, &filing.write, command).await?;
     let accepted = match &outcome.result {
         Some(v1::outcome::Result::Accepted(it)) if !filing.write.dry_run => it,
-        _ => return write::report(global, &filing.write, &key, &outcome),
+        _ => return write::report(global, &session, &filing.write, &key, &outcome).await,
     };
     let (number, token) = (accepted.version, outcome.token.clone());
     let consistency = Some(v1::Consistency {

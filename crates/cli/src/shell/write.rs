@@ -76,8 +76,8 @@ pub(crate) async fn submit(
     write: &Write,
     command: v1::Command,
 ) -> Result<Exit, Failure> {
-    let (_, key, outcome) = decide(global, write, command).await?;
-    report(global, write, &key, &outcome)
+    let (session, key, outcome) = decide(global, write, command).await?;
+    report(global, &session, write, &key, &outcome).await
 }
 
 /// Checks and sends a command, without printing its outcome.
@@ -164,8 +164,9 @@ pub(crate) fn uuid_of(key: &IdempotencyKey) -> String {
     Uuid::from_bytes(*key.as_bytes()).to_string()
 }
 
-pub(crate) fn report(
+pub(crate) async fn report(
     global: &Global,
+    session: &Session,
     write: &Write,
     key: &IdempotencyKey,
     outcome: &v1::Outcome,
@@ -180,14 +181,24 @@ pub(crate) fn report(
             ));
         }
     };
+    let units = if global.json {
+        names::Named::default()
+    } else {
+        names::Named::of_many(session, record::effects::places_in(accepted)).await
+    };
     let shape = Accepted::of(outcome, accepted, uuid_of(key), write.dry_run);
     global
         .output()
-        .answer(&shape, || words(write.dry_run, outcome, accepted));
+        .answer(&shape, || words(write.dry_run, outcome, accepted, &units));
     Ok(Exit::Done)
 }
 
-fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> String {
+fn words(
+    dry_run: bool,
+    outcome: &v1::Outcome,
+    accepted: &v1::Accepted,
+    units: &names::Named,
+) -> String {
     let mut text = if dry_run {
         "It would be accepted. Nothing was written.".to_owned()
     } else {
@@ -259,7 +270,7 @@ fn words(dry_run: bool, outcome: &v1::Outcome, accepted: &v1::Accepted) -> Strin
             record::list(&accepted.candidates)
         );
     }
-    text + &record::effects::text(accepted, &names::Named::default())
+    text + &record::effects::text(accepted, units)
 }
 
 #[cfg(test)]

@@ -264,8 +264,15 @@ impl File {
             };
             let sent = session.client.submit_with(key, command, &options).await;
             let sent = sent.map_err(|error| Failure::from(error).with_next(again()))?;
-            write::report(global, &self.decision.filing.write, &key, &sent.outcome)
-                .map_err(|failure| failure.with_next(again()))?;
+            write::report(
+                global,
+                &session,
+                &self.decision.filing.write,
+                &key,
+                &sent.outcome,
+            )
+            .await
+            .map_err(|failure| failure.with_next(again()))?;
             note(&format!("{} of {all} decisions", at + 1));
             if options.dry_run && all > 1 {
                 // The others are judged on what the first one makes of the units.

@@ -98,6 +98,10 @@ fn a_child_is_cared_for(registrar: &Officer<'_>) {
 /// The wife becomes the head, and the husband goes abroad.
 fn a_household_gets_another_head(registrar: &Officer<'_>) {
     let settle = "household register - --member -:spouse --place '16681:Số 2 Lê Lợi'";
+    let trial = format!("{settle} --dry-run --office CA.40 --document CT-1");
+    let effects = registrar.types(&trial, &[TAM, HOA]).ends_with(0).out;
+    assert!(effects.contains("Nghệ An"), "{effects}");
+    assert!(!effects.contains("[16681]"), "{effects}");
     registrar.enters(settle, &[TAM, HOA]);
     // Everybody who lives there has to be named: the next command shows who does.
     let alone = "household head -";

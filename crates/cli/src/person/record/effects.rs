@@ -5,16 +5,23 @@ use banyan_wire::json::{cards, full_name, word};
 use banyan_wire::person::select;
 use banyan_wire::v1;
 
-use super::{Change, called, difference, revision};
+use super::{Change, called, difference, places, revision};
 use crate::shell::output::{printable, table, text_of};
 use crate::units::names::Named;
+
+/// The places of the records that would change, before and afterwards.
+pub(crate) fn places_in(accepted: &v1::Accepted) -> Vec<(v1::Place, Option<v1::Date>)> {
+    let records = accepted.effects.iter().flat_map(|effects| &effects.records);
+    let versions = records.flat_map(|record| record.before.iter().chain(&record.after));
+    versions.flat_map(|version| places(version, &[])).collect()
+}
 
 /// The changes to records, households and cards, and the conflicts of a merge.
 pub(crate) fn text(accepted: &v1::Accepted, units: &Named) -> String {
     let Some(effects) = &accepted.effects else {
         return String::new();
     };
-    let mut text = conflicts(accepted, &effects.records);
+    let mut text = conflicts(accepted, &effects.records, units);
     for effect in &effects.records {
         if let (Some(before), Some(after)) = (&effect.before, &effect.after) {
             text += &record(before, after, units);
@@ -89,7 +96,7 @@ fn record(before: &v1::PersonVersion, after: &v1::PersonVersion, units: &Named) 
 }
 
 /// The first two records of a report or a merge are the kept one and the other.
-fn conflicts(accepted: &v1::Accepted, records: &[v1::RecordEffect]) -> String {
+fn conflicts(accepted: &v1::Accepted, records: &[v1::RecordEffect], units: &Named) -> String {
     let conflicts = accepted
         .findings
         .iter()
@@ -107,7 +114,7 @@ fn conflicts(accepted: &v1::Accepted, records: &[v1::RecordEffect]) -> String {
             ..Default::default()
         }
     };
-    let changes = difference(&only(0), &only(1), &Named::default());
+    let changes = difference(&only(0), &only(1), units);
     compared(
         "Conflicts: choose with --take FIELD or --keep FIELD.",
         ["kept record", "other record"],
