@@ -53,9 +53,7 @@ impl Listing {
             let cells = if let Some(stay) = stay {
                 stay_cells(person, stay, &self.units, Wording::Keys)
             } else {
-                let relation =
-                    record::residence::relation(household.relation(), &household.relation_text);
-                let mut cells = vec![relation];
+                let mut cells = vec![relation(person, &household)];
                 cells.extend(record::identity(person));
                 cells.push(person.version.to_string());
                 cells
@@ -99,6 +97,16 @@ impl Listing {
     }
 }
 
+/// A member who waits is listed under the form's number, perhaps beside another family that has it.
+fn relation(person: &v1::PersonVersion, household: &v1::Household) -> String {
+    let relation = record::residence::relation(household.relation(), &household.relation_text);
+    if household.head.is_some() && person.residence.is_none() {
+        format!("{relation} (waiting)")
+    } else {
+        relation
+    }
+}
+
 const fn heading(column: StayColumn) -> &'static str {
     match column {
         StayColumn::Name => "name",
@@ -110,5 +118,23 @@ const fn heading(column: StayColumn) -> &'static str {
         StayColumn::Until => "until",
         StayColumn::Host => "host",
         StayColumn::Home => "permanent residence",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_without_a_household_is_marked() {
+        let household = v1::Household {
+            relation: v1::Relation::Spouse.into(),
+            head: Some(v1::RelatedPerson::default()),
+            ..Default::default()
+        };
+        let mut person = v1::PersonVersion::default();
+        assert_eq!(relation(&person, &household), "spouse (waiting)");
+        person.residence.get_or_insert_default().household_id = 1;
+        assert_eq!(relation(&person, &household), "spouse");
     }
 }
