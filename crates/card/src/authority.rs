@@ -56,7 +56,7 @@ pub enum AuthorityError {
 
 /// Creates `csca.pem` and `csca.key` in `dir`. Fails if either exists.
 pub fn init(dir: impl AsRef<Path>) -> Result<(), AuthorityError> {
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let public = public_key(&key);
     let issuer = Issuer {
         name: profile::name(
@@ -98,13 +98,13 @@ pub fn issue_signer(
     if let Some(token) = token {
         return token.generate(P256.name, |public| certify(public, None));
     }
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     certify(&public_key(&key), Some(&key))
 }
 
 /// Creates `printer.pem` and `printer.key` in `dir`, to try the hand-over of chip keys.
 pub fn issue_printer(dir: impl AsRef<Path>) -> Result<(), AuthorityError> {
-    let (key, mut params) = (KeyPair::generate()?, CertificateParams::default());
+    let (key, mut params) = (new_key()?, CertificateParams::default());
     params
         .distinguished_name
         .push(DnType::CommonName, "Banyan development printer");
@@ -166,7 +166,12 @@ fn check_name(name: &str) -> Result<(), AuthorityError> {
         .ok_or(AuthorityError::Name)
 }
 
-fn public_key(key: &KeyPair) -> PublicKey {
+pub(crate) fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
+/// The public half of a key from [`new_key`].
+pub(crate) fn public_key(key: &KeyPair) -> PublicKey {
     PublicKey::Ec(&P256, key.public_key_raw().to_vec())
 }
 

@@ -1,10 +1,10 @@
 //! A chip's own keys and access number (ICAO 9303 part 11).
 
-use rcgen::KeyPair;
 use x509_parser::asn1_rs::oid;
 use zeroize::Zeroizing;
 
-use crate::crypto::{P256, PublicKey, random};
+use crate::authority::{new_key, public_key};
+use crate::crypto::random;
 use crate::tlv::{OID, SET, identified, integer, tlv};
 use crate::{PrinterKey, ProduceError};
 
@@ -72,7 +72,6 @@ pub(crate) fn generate(printer: &PrinterKey) -> Result<Keys, ProduceError> {
 }
 
 fn key_pair() -> Option<(Vec<u8>, Zeroizing<String>)> {
-    let key = KeyPair::generate().ok()?;
-    let public = PublicKey::Ec(&P256, key.public_key_raw().to_vec());
-    Some((public.encode(), key.serialize_pem().into()))
+    let key = new_key().ok()?;
+    Some((public_key(&key).encode(), key.serialize_pem().into()))
 }

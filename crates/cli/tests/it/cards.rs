@@ -231,7 +231,8 @@ fn write_real_signer(desk: &Desk) {
     let mut root = rcgen::CertificateParams::default();
     root.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0));
     root.key_usages = vec![rcgen::KeyUsagePurpose::KeyCertSign];
-    let [root_key, key] = [(); 2].map(|()| rcgen::KeyPair::generate().unwrap());
+    let [root_key, key] =
+        [(); 2].map(|()| rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap());
     let csca = rcgen::CertifiedIssuer::self_signed(root, root_key).unwrap();
     let mut params = rcgen::CertificateParams::default();
     params
@@ -245,7 +246,7 @@ fn write_real_signer(desk: &Desk) {
 
 fn revoke_listed_signers(desk: &Desk) {
     let write = |name: &str, pem: String| fs::write(desk.folder.join(name), pem).unwrap();
-    let key = || rcgen::KeyPair::generate().unwrap();
+    let key = || rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let mut root = rcgen::CertificateParams::default();
     root.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0));
     let csca = rcgen::CertifiedIssuer::self_signed(root, key()).unwrap();

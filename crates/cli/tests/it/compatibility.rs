@@ -397,6 +397,18 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk, stride: usi
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
+        if command.contains("scan --unit") {
+            // Level 5 orders a unit's residents by household number.
+            let old = recorded["output"][0]["persons"].as_array().unwrap();
+            let place = |new: &Value| {
+                old.iter()
+                    .position(|it| it["person_id"] == new["person_id"])
+            };
+            output[0]["persons"]
+                .as_array_mut()
+                .unwrap()
+                .sort_by_key(place);
+        }
         if is_before_level_4 {
             remove_pin_tasks(&mut output);
         }

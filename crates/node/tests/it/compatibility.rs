@@ -14,10 +14,12 @@ use super::http_edge::get_tls;
 
 #[test]
 fn metrics_only_grow() {
-    // Two families have no samples until another voter is heard and a TLS handshake fails.
+    // These have no samples until another voter is heard, a TLS handshake fails, and the first
+    // forecast is made.
     let late = [
         "banyan_voter_clock_offset_seconds{",
         "banyan_tls_refusals_total{",
+        "banyan_loss_stops{",
     ];
     let cluster = TestCluster::start(3);
     let operator = format!("banyan://{CLUSTER}/operator/operator@central");

@@ -122,6 +122,10 @@ fn breaks(old: &Value, new: &Value, place: &str) -> Vec<String> {
         (Value::Array(old), Value::Array(new)) => old
             .iter()
             .all(|old| new.iter().any(|new| breaks(old, new, place).is_empty())),
+        // A member of a request that has become optional may be `null`.
+        (Value::String(_), Value::Array(new)) if key == "type" && place.contains("Input/") => {
+            new.contains(old)
+        }
         (Value::String(_), _) if key == "description" || place == "/info/version" => true,
         (Value::Number(old), Value::Number(new)) if key.starts_with("max") => {
             old.as_u64() <= new.as_u64()
