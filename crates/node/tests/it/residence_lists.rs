@@ -1,9 +1,10 @@
 //! The lists of the residence desk: temporary residents, households and guests.
 
 use banyan_wire::v1::command::Kind;
+use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{
-    FindPersonsRequest, GetPersonsRequest, NotifyStay, Passport, RegisterStay, ScanPersonsRequest,
-    ScanPersonsResponse, StayFilter, StayGuest, UnitChange,
+    AmendStay, FindPersonsRequest, GetPersonsRequest, NotifyStay, Passport, RegisterStay,
+    ScanPersonsRequest, ScanPersonsResponse, StayFilter, StayGuest, SubmitRequest, UnitChange,
 };
 
 use super::cluster::TestCluster;
@@ -195,5 +196,23 @@ fn guests_with_passports_follow_the_others_once_each_across_pages() {
             assert_eq!(listed[0], pins[0]);
             assert_eq!(listed[1..], numbers);
         }
+
+        // Only a number names such a stay, so a dry run says whose it is.
+        let withdrawal = Kind::AmendStay(Box::new(AmendStay {
+            stay: 1,
+            withdrawn: true,
+            reason: "did not come".to_owned(),
+            ..AmendStay::default()
+        }));
+        let request = SubmitRequest {
+            dry_run: true,
+            ..people::submission(3, residence(3, withdrawal))
+        };
+        let answer = centre.submit(request).await.unwrap().into_inner();
+        let Some(Verdict::Accepted(accepted)) = answer.outcome.unwrap().result else {
+            panic!("the dry run was refused")
+        };
+        let visitor = accepted.effects.unwrap().visitor.unwrap();
+        assert_eq!(visitor.passport.unwrap().number, numbers[0]);
     });
 }

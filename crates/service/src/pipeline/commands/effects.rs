@@ -279,15 +279,17 @@ pub(super) fn of(
     Ok((effects, persons))
 }
 
-/// Returns the last state of each record, household and card entry, in the order of their first
-/// change. A parting can change each several times.
+/// Returns the last state of each record, household, short stay and card entry, in the order of
+/// their first change. A parting can change one several times.
 fn last_states(mutations: &[Mutation]) -> Vec<&Mutation> {
-    use Mutation::{PutHousehold, PutVersion, SetCardEntry};
+    use Mutation::{PutHousehold, PutShortStay, PutVersion, SetCardEntry};
     let mut last: Vec<&Mutation> = Vec::new();
-    for new in mutations
-        .iter()
-        .filter(|it| matches!(it, PutVersion(_) | PutHousehold(_) | SetCardEntry(..)))
-    {
+    for new in mutations.iter().filter(|it| {
+        matches!(
+            it,
+            PutVersion(_) | PutHousehold(_) | PutShortStay(_) | SetCardEntry(..)
+        )
+    }) {
         let earlier = last.iter().position(|old| match (*old, new) {
             (PutVersion(old), PutVersion(new)) => old.person == new.person,
             (PutHousehold(old), PutHousehold(new)) => old.household == new.household,
