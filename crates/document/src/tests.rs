@@ -187,7 +187,7 @@ fn members_form_a_table_that_has_the_only_copy_of_the_heads_pin() {
         ("member_mark", "under_review"),
         ("member_sex", "female"),
         ("member.other", "Lê Gấm"),
-        ("member_relation", "Con dâu"),
+        ("member_relation", "con dâu"),
         ("member_birth_date", "2000-05-16"),
     ];
     let facts = facts.map(|(name, value)| DocumentFact {

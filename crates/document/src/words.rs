@@ -131,7 +131,8 @@ impl Language {
                 let fact = details.iter().find(|it| it.name == name)?;
                 Some(self.value(name, &fact.value))
             };
-            let relation = detail("member_relation").or_else(|| detail("member_sex"));
+            let relation = detail("member_relation").map(|words| capitalised(&words));
+            let relation = relation.or_else(|| detail("member_sex"));
             let mut relation = relation.unwrap_or_else(|| self.label(&member.name).to_owned());
             relation.extend(detail("member_mark").map(|mark| format!(" ({mark})")));
             [
@@ -160,6 +161,11 @@ impl Language {
             rows,
         })
     }
+}
+
+fn capitalised(words: &str) -> String {
+    let first = words.chars().take(1).flat_map(char::to_uppercase);
+    first.chain(words.chars().skip(1)).collect()
 }
 
 /// The members of a household. It holds personal data, so it has no `Debug`.
