@@ -90,8 +90,9 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
             .map(|it| person_form::control(&page, &input, *it)),
     );
     fields.extend(chosen.fields(&page));
+    let confirms = Field::check(CONFIRMS, "civil.confirms").hint("civil.confirms_hint");
+    fields.extend((!entries.is_empty()).then_some(confirms));
     fields.extend([
-        Field::check(CONFIRMS, "civil.confirms").hint("civil.confirms_hint"),
         Field::heading("counter.about_change"),
         Field::textarea("reason", "field.reason"),
         Field::date("since", "counter.effective")
@@ -100,8 +101,9 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     ]);
     fields.extend(source_fields(&page, CommandName::CorrectPerson, &mut input));
     let meanwhile = meanwhile(&page, &opened, &before, &after);
+    let head = Box::pin(chosen.notice(&page, &before)).await;
     let form = Form::new(TITLE, fields)
-        .intro(html! { (about) (meanwhile) @if !parents.is_empty() { p.notice { (page.t("civil.wrong_parent")) } } p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
+        .intro(html! { (about) (head) (meanwhile) @if !parents.is_empty() { p.notice { (page.t("civil.wrong_parent")) } } p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
         .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
         .refuse_if(!is_review && !input.checked(CONFIRMS) && is_unchanged, "civil.unchanged");
     let command = command(&input, &after, &entries, chosen);

@@ -23,18 +23,19 @@ fn has_terms(page: &Page) -> bool {
 pub(super) fn stay(page: &Page, input: &mut Input) -> Draft {
     // The home office may enter one person's stay elsewhere.
     let is_family = !take_members(input).is_empty();
-    let mut fields = vec![
+    let fields = vec![
         Field::button(RENEW, "homes.renew"),
         address(page, input, "field.temporary_residence", is_family),
     ];
+    let (mut fields, kind) = period(page, input, 0, fields);
     if has_terms(page) {
         fields.extend([
+            Field::heading("report.host"),
             Field::text("host.name", "homes.host").optional(),
             Field::person("host.pin", "homes.host_pin").optional(),
         ]);
     }
-    let draft = period(page, input, 0, fields);
-    with_members(page, input, draft)
+    with_members(page, input, (fields, kind))
 }
 
 pub(super) fn host(input: &Input) -> Option<v1::StayHost> {

@@ -53,6 +53,7 @@ impl Description {
         for record in effects.records.iter().chain(&effects.outside) {
             writer.record(record);
         }
+        writer.out.changes = shared::merge_equal(writer.out.changes);
         for household in &effects.households {
             writer.household(household);
         }
@@ -281,13 +282,28 @@ impl Writer<'_> {
         None
     }
 
+    /// The registry records such a move as one emptied household and one new one.
+    fn moves_whole_household(&self) -> bool {
+        let [first, second] = self.effects.households.as_slice() else {
+            return false;
+        };
+        [(first, second), (second, first)].iter().any(|(old, new)| {
+            new.household_id == 0
+                && old.members_after == 0
+                && old.members_before == new.members_after
+                && self.page.place(old.place.as_ref()) != self.page.place(new.place.as_ref())
+        })
+    }
+
     fn household(&mut self, effect: &v1::HouseholdEffect) {
         let page = self.page;
         let (before, after) = (effect.members_before, effect.members_after);
         let is_new = effect.household_id == 0;
+        let moves = self.moves_whole_household();
         let facts = [
-            ("effects.founded", is_new),
-            ("effects.emptied", !is_new && after == 0),
+            ("effects.moved_in", is_new && moves),
+            ("effects.founded", is_new && !moves),
+            ("effects.emptied", !is_new && after == 0 && !moves),
             ("effects.members", !is_new && after > 0 && before != after),
             ("effects.no_head", effect.head_missing),
             (

@@ -37,6 +37,18 @@ pub(super) fn group(changes: &[(String, Vec<String>)]) -> Vec<Shared<'_>> {
     groups
 }
 
+/// Lists together the persons whose changes are all the same.
+pub(super) fn merge_equal(changes: Vec<(String, Vec<String>)>) -> Vec<(String, Vec<String>)> {
+    let mut merged: Vec<(String, Vec<String>)> = Vec::new();
+    for (who, lines) in changes {
+        match merged.iter_mut().find(|(_, known)| *known == lines) {
+            Some((persons, _)) => *persons = format!("{persons}, {who}"),
+            None => merged.push((who, lines)),
+        }
+    }
+    merged
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -58,5 +70,13 @@ mod tests {
                 }
             });
         assert_eq!(group(&changes), expected);
+    }
+
+    #[test]
+    fn persons_with_equal_changes_are_listed_together() {
+        let change = |(who, line): (&str, &str)| (who.to_owned(), vec![line.to_owned()]);
+        let changes = [("An", "moves"), ("Bình", "stays"), ("Na", "moves")].map(change);
+        let expected = [("An, Na", "moves"), ("Bình", "stays")].map(change);
+        assert_eq!(merge_equal(changes.into()), expected);
     }
 }

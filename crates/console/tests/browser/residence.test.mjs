@@ -89,6 +89,14 @@ test("a residence officer's day", async (t) => {
     await inspectBoth(ward, "household-by-address");
   });
 
+  await t.test("offers to correct the head whom a form names", async () => {
+    await ward.goto(`/console/persons/${await idOf(MOTHER)}/correct`);
+    await fill(ward, { "change.household": true });
+    await follow(ward, "Continue");
+    assert.equal(await value("household.head.name"), "Tô Văn Hùng");
+    await inspectBoth(ward, "head-form");
+  });
+
   await t.test("a move within the ward keeps the number, and is told once", async () => {
     await open("household", FATHER);
     await fill(ward, { "place.detail": "51 Hàng Bún", consented: true });
@@ -98,6 +106,8 @@ test("a residence officer's day", async (t) => {
     const text = await ward.innerText("main");
     assert.doesNotMatch(text, /Member’s ID number/);
     assert.equal(text.match(/Permanent residence:/g).length, 1);
+    assert.match(text, /The whole household moves to this address/);
+    assert.doesNotMatch(text, /A new household|No members remain/);
     await inspectAll("move-review");
     await follow(ward, "Confirm and save");
     await inspectBoth(ward, "move-saved");
@@ -133,10 +143,23 @@ test("a residence officer's day", async (t) => {
     await follow(ward, "Continue");
     await inspectBoth(ward, "street-form");
     await review({ street: "15 Hàng Bún", reason: "Nhập nhầm số nhà" });
+    assert.equal((await ward.innerText("main")).match(/Permanent residence:/g).length, 1);
     await inspectBoth(ward, "street-review");
     await follow(ward, "Confirm and save");
     assert.equal((await list("residents", { household: "H06" })).length, 4);
     assert.equal((await ward.innerText("main")).match(/15 Hàng Bún/g).length, 4);
+  });
+
+  await t.test("corrects a member's relation to the head", async () => {
+    await ward.goto(`/console/persons/${await idOf(BRIDE)}/correct`);
+    await fill(ward, { "change.relation": true });
+    await follow(ward, "Continue");
+    assert.equal(await value("relation"), "con dâu");
+    await shows(ward, /The head of this household is Tô Văn Hùng/);
+    await inspectBoth(ward, "relation-form");
+    await review({ relation: "Stepchild", reason: "Nhập nhầm quan hệ" });
+    await shows(ward, /Check your answers[^]*Stepchild/);
+    await inspectBoth(ward, "relation-review");
   });
 
   await t.test("registers a tenant family with its host", async () => {
@@ -226,7 +249,7 @@ test("a residence officer's day", async (t) => {
   await t.test("issues a residence paper with the number and the members", async () => {
     await search(BRIDE);
     const { text } = await print(ward, "residence");
-    for (const part of [/15 Hàng Bún, Phường Ba Đình/, /H06/, /Tô Văn Hùng/, /con dâu/i]) {
+    for (const part of [/15 Hàng Bún, Phường Ba Đình/, /H06/, /Tô Văn Hùng/, /Con dâu/]) {
       assert.match(text, part);
     }
   });

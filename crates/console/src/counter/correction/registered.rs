@@ -4,8 +4,9 @@
 use banyan_domain::engine::Feature;
 use banyan_wire::person::{Entry, Slot, set_stay_street, slot};
 use banyan_wire::v1::{self, ErrorDetail};
+use maud::Markup;
 
-use crate::counter::households::read_members;
+use crate::counter::households::{head_notice, read_members};
 use crate::form::Field;
 use crate::{Input, Page, person, relation, ui};
 
@@ -65,6 +66,14 @@ impl Chosen {
             input.set(SHOWN, relation_key(input));
         }
         Ok(())
+    }
+
+    /// Names the head while the officer chooses or reviews a relation.
+    pub(super) async fn notice(self, page: &Page, subject: &v1::PersonVersion) -> Markup {
+        if !self.relation {
+            return Markup::default();
+        }
+        head_notice(page, subject).await.unwrap_or_default()
     }
 
     pub(super) fn fields(self, page: &Page) -> Vec<Field> {

@@ -51,12 +51,20 @@ pub(in crate::counter) async fn name_head(page: &Page, input: &Input) -> Option<
     }
     let member = page.relative(&number).await.ok().flatten();
     let member = member.filter(|it| it.withheld.is_empty())?;
-    let members = read_members(page, &member).await.ok()?;
+    head_notice(page, &member).await
+}
+
+/// Names the head of a member's household, to whom the form's relations refer.
+pub(in crate::counter) async fn head_notice(
+    page: &Page,
+    member: &v1::PersonVersion,
+) -> Option<Markup> {
+    let members = read_members(page, member).await.ok()?;
     let head = members
         .iter()
         .find(|it| it.relation() == v1::Relation::Head)?;
     let name = ui::name(head.name.as_ref());
-    Some(html! { p.notice { (page.tf("homes.head", &[&name, &page.home(&member)])) } })
+    Some(html! { p.notice { (page.tf("homes.head", &[&name, &page.home(member)])) } })
 }
 
 /// Leaves out the dead. Without the head, the officer has to name another.
