@@ -52,7 +52,7 @@ const _: () = assert!(
 /// Package whose services are open to clients and operators.
 const PUBLIC_PACKAGE: &str = "banyan.v1";
 /// Repeated fields of one message that are counted apart; further ones share the last counter.
-const COUNTERS: usize = 6;
+const COUNTERS: usize = 8;
 
 static SHAPES: LazyLock<Shapes> = LazyLock::new(|| {
     let set = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET);
