@@ -143,6 +143,21 @@ fn pages_hold_whole_households_of_two_merged_wards_in_order() {
                 Vec::from_iter(pins.chunks(persons).map(<[_]>::to_vec))
             );
         }
+
+        // Either code finds a number in the whole ward, but a former office reads only its part.
+        let numbered = |unit: &str| ScanPersonsRequest {
+            unit: unit.to_owned(),
+            household: "1".to_owned(),
+            ..ScanPersonsRequest::default()
+        };
+        for unit in [kept, merged] {
+            let page = centre.scan_persons(numbered(unit)).await.unwrap();
+            assert_eq!(pins_of(page.get_ref()), pins[..4].to_vec(), "{unit}");
+        }
+        let office = cluster.pki.registrar("registrar@former-ward", merged);
+        let mut office = cluster.registry(0, office).await;
+        let page = office.scan_persons(numbered(merged)).await.unwrap();
+        assert_eq!(pins_of(page.get_ref()), pins[2..4].to_vec());
     });
 }
 

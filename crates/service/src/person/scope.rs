@@ -289,7 +289,15 @@ impl Scope {
                     _ => None,
                 };
                 let number = household.as_ref().map(Text::as_str);
-                let places = found(places, || places_in(*area, *unsettled, view, units))?;
+                // A household's members may be recorded under any code of today's ward. Policy still
+                // judges each record.
+                let searched = match area {
+                    AreaCode::Ward(_) if number.is_some() && !*unsettled => {
+                        units.today(*area).unwrap_or(*area)
+                    }
+                    _ => *area,
+                };
+                let places = found(places, || places_in(searched, *unsettled, view, units))?;
                 let mut read = Ok(());
                 residents::visit(view, units, places, number, after, |resident, person| {
                     let shown = match *unsettled {
