@@ -226,6 +226,8 @@ features! {
     ResidenceCorrections: RELEASE_0_5, Enabled;
     /// A new or corrected form joins a household whose head an office has registered.
     FormsJoinRegistered: RELEASE_0_5, Enabled;
+    /// A street address that differs from the household's leaves an established relation alone.
+    RelationOutlastsStreet: RELEASE_0_5, Migration;
 }
 
 impl Feature {

@@ -1,5 +1,6 @@
 //! Corrections of a registered street address, relation or parent, and their reversal.
 
+use banyan_domain::legacy::has_drifted;
 use banyan_domain::{FeatureLevel, HouseholdId, PersonId, Relation, RelationshipRole, View as _};
 
 use crate::story::Registry;
@@ -71,6 +72,38 @@ fn a_relation_is_corrected_unless_the_records_contradict_it() {
     assert_eq!(relation(&registry), Relation::Other);
     registry.step("RevertEvent; pin: #3; event: CorrectPerson", ACCEPTED);
     assert_eq!(relation(&registry), Relation::CoTenant);
+}
+
+#[test]
+fn a_corrected_street_keeps_the_relation_to_an_appointed_head() {
+    let relation = |registry: &Registry| {
+        let member = registry.record(3);
+        assert_eq!(has_drifted(&registry.view, &member), Ok(false));
+        member.data.household.as_ref().unwrap().relation()
+    };
+    for level in [FeatureLevel::RELEASE_0_4, FeatureLevel::RELEASE_0_5] {
+        let mut registry = Registry::at(level);
+        for form in [
+            "name: Hồ Văn Bính; sex: MALE; born: 1960; household: 11 HEAD",
+            "name: Lê Thị Tư; sex: FEMALE; born: 1962; household: 11 SPOUSE; head: Hồ Văn Bính",
+            "name: Hồ Thị Ba; sex: FEMALE; born: 1990; household: 11 CHILD; head: Hồ Văn Bính",
+        ] {
+            let line = format!("RegisterPerson; {form}; lives-at: 40/412/16663/Xóm 1");
+            registry.step(&line, ACCEPTED);
+        }
+        registry.step(
+            "ChangeHead; pin: #2; members: #1 SPOUSE, #3 CHILD",
+            ACCEPTED,
+        );
+        assert_eq!(relation(&registry), Relation::Child);
+        let correction = "CorrectPerson; pin: #3; lives-at: 40/412/16663/Xóm 2";
+        registry.step(correction, ACCEPTED);
+        if level == FeatureLevel::RELEASE_0_4 {
+            assert_ne!(relation(&registry), Relation::Child);
+            registry.tell(&[("given", "an upgrade")]);
+        }
+        assert_eq!(relation(&registry), Relation::Child);
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! implied couple, a guardianship after an adoption, and the start of a birth's links.
 
 use super::couples::is_married_unlinked;
+use super::members::has_relation_despite_address;
 use super::parents::{adopted_on, is_misdated};
 use super::{At, Family};
 use crate::residence::household::is_kin;
@@ -27,6 +28,7 @@ fn is_due_by_itself(person: &PersonVersion) -> bool {
                 && adopted_on(person, link).is_some()
     };
     person.links.iter().any(is_outdated)
+        || has_relation_despite_address(person)
         || is_married_unlinked(person) && (person.residence.is_some() || person.version.get() > 1)
 }
 

@@ -40,6 +40,14 @@ pub(crate) fn lacks_number(person: &PersonVersion) -> bool {
         && stated.and_then(Household::number).is_some()
 }
 
+/// Whether a member's address differs from the household's, but the relation does not rest on it:
+/// an office has entered the relation, or it was read from a list while the addresses agreed.
+pub(super) fn has_relation_despite_address(person: &PersonVersion) -> bool {
+    person.household().is_some()
+        && person.has_finding(FindingCode::HouseholdAddressDiffers)
+        && person.entered.iter().any(|it| it.is_list_read)
+}
+
 fn queries_relation(finding: &crate::Finding) -> bool {
     finding.code.is_of_family() && [RELATION, ADDRESS].contains(&finding.field.as_str())
 }
@@ -578,6 +586,16 @@ impl Family<'_> {
         Ok(())
     }
 
+    /// Whether a finding puts a member's entered relation in doubt.
+    fn is_queried(&self, at: At) -> bool {
+        let member = self.after(at);
+        let ignores_address = Feature::RelationOutlastsStreet
+            .indexes(self.work.features, member.person)
+            && has_relation_despite_address(member);
+        let mut queries = member.findings.iter().filter(|it| queries_relation(it));
+        queries.any(|it| !ignores_address || it.field.as_str() != ADDRESS)
+    }
+
     /// Returns a member's relation to the present or last head. Links come before what was entered.
     fn relation(
         &mut self,
@@ -616,9 +634,7 @@ impl Family<'_> {
             _ => false,
         };
         // A list's spouse or child who got a task instead of a link is not certified as one.
-
-        is_over |= matches!(kind, Relation::Spouse | Relation::Child)
-            && self.after(at).findings.iter().any(queries_relation);
+        is_over |= matches!(kind, Relation::Spouse | Relation::Child) && self.is_queried(at);
         if kind == Relation::Spouse {
             for at in [at].into_iter().chain(is_present.then_some(head)) {
                 // Without a link between the two, any derived status is about somebody else.
