@@ -103,11 +103,21 @@ fn has_doubtful_pin(form: &Form) -> bool {
         || !sex.is_empty() && values::word(sex, &SEXES).is_ok_and(|it| it != issued.sex().code())
 }
 
-/// Reads `101.0`, which is how a spreadsheet may write a number, as `101`.
-fn drop_decimal(form: &mut Form) {
-    let whole = form.get(Column::HouseholdNumber).trim().strip_suffix(".0");
-    let whole = whole.filter(|it| !it.is_empty() && values::is_digits(it));
-    if let Some(number) = whole.map(str::to_owned) {
+/// Whether a text is an integer with a comma between its thousands, such as `1,205`.
+fn has_thousands(text: &str) -> bool {
+    text.split_once(',').is_some_and(|(first, rest)| {
+        first.len() <= 3
+            && values::is_digits(first)
+            && (rest.split(',')).all(|group| group.len() == 3 && values::is_digits(group))
+    })
+}
+
+/// Reads `101.0` as `101` and `1,205` as `1205`. A spreadsheet may write numbers in these ways.
+fn drop_number_format(form: &mut Form) {
+    let written = form.get(Column::HouseholdNumber).trim();
+    let whole = written.strip_suffix(".0").unwrap_or(written);
+    if whole != written && values::is_digits(whole) || has_thousands(whole) {
+        let number = whole.replace(',', "");
         form.set(Column::HouseholdNumber, number);
     }
 }
@@ -166,7 +176,7 @@ impl Households {
         below: impl FnOnce(&str, bool) -> io::Result<Option<Head>>,
         tally: &mut Tally,
     ) -> io::Result<Option<RowFault>> {
-        drop_decimal(form);
+        drop_number_format(form);
         match is_head(form.get(Column::HouseholdRelation)) {
             None => self.interrupt(),
             Some(true) => self.add_head(form, faults, tally),

@@ -647,6 +647,24 @@ fn a_member_finds_the_head_however_the_number_is_written() {
 }
 
 #[test]
+fn only_commas_between_thousands_are_dropped_from_a_household_number() {
+    let rows = [
+        "Lò A;1,205;CH",
+        "Lò B;1205;Con",
+        "Lò C;1206;CH",
+        "Lò D;1,206;Con",
+        "Lò E;12,345,678;CH",
+        "Lò G;1,20;CH",
+        "Lò H;1234,567;CH",
+        "Lò K;H1,205;CH",
+    ];
+    let expected = [
+        "1205", "1205 A", "1206", "1206 C", "12345678", "1,20", "1234,567", "H1,205",
+    ];
+    list("Số hộ;Quan hệ", &rows, &[]).has(head, &expected);
+}
+
+#[test]
 fn swapped_dates_put_other_columns_and_sheets_in_doubt() {
     let (mut book, style) = (Workbook::new(), Style::new().set_num_format("m/d/yyyy"));
     let mut mixed = vec![(2, "1985-09-03"); 9];
