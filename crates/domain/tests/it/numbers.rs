@@ -2,10 +2,14 @@
 
 use banyan_domain::civil::household_number;
 use banyan_domain::legacy::{Repair, has_drifted};
+use banyan_domain::person::{RowClass, RowDoubt, RowTerms};
 use banyan_domain::residence::number::canonical;
-use banyan_domain::{FeatureLevel, HouseholdId, HouseholdKey};
+use banyan_domain::{
+    FeatureLevel, Household, HouseholdId, HouseholdKey, PersonData, Relation, Text,
+};
 
 use crate::lives::Events;
+use crate::lives::lists::update;
 use crate::story::Registry;
 use crate::upgrade_law;
 
@@ -163,6 +167,31 @@ fn a_new_form_joins_the_registered_household_with_its_number_and_head() {
             assert_eq!(has_task, !joins, "{form}");
             assert_eq!(has_drifted(&registry.view, &member), Ok(false));
         }
+    }
+}
+
+#[test]
+fn an_update_reports_another_number_for_a_registered_household() {
+    for (event, same) in [("16663/Xóm 6; number: 21", "021"), ("16666/Xóm 6", "#1")] {
+        let mut registry = hamlet(FeatureLevel::LATEST);
+        registry.step(&format!("{MOVE}/{event}"), "accepted");
+        let head = registry.record(1);
+        let class = |number: &str| {
+            let mut data = PersonData::clone(&head.data);
+            let number = Text::new(number).ok();
+            let household = Household::new(number, Relation::Head, None, None, Vec::new());
+            data.household = Some(household.unwrap());
+            update(&registry.view, head.pin.unwrap(), data, RowTerms::default()).class
+        };
+        assert!(!matches!(
+            class(same),
+            RowClass::Ambiguous(..) | RowClass::Stale
+        ));
+        assert!(!matches!(class("11"), RowClass::Ambiguous(..)));
+        assert!(matches!(
+            class("99"),
+            RowClass::Ambiguous(RowDoubt::RegisteredNumber, _)
+        ));
     }
 }
 

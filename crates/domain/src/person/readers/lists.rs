@@ -17,6 +17,7 @@ mod namesakes;
 mod nation;
 mod overlay;
 pub(crate) mod precision;
+mod registered;
 mod source;
 
 use std::cell::{Cell, RefCell};
@@ -132,6 +133,11 @@ pub enum RowDoubt {
     OtherRelative,
     #[error("cannot change while the household has no head: use `banyan household head`")]
     Headless,
+    #[error(
+        "is not the number of the household that an office has registered: correct the cell, or \
+         give the number with `banyan household head --number`"
+    )]
+    RegisteredNumber,
     #[error(
         "is below another head than the record's: keep each household's rows together, or name \
          the head in a column"
@@ -542,7 +548,10 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         let stated = row.form.death.as_ref().map(|it| (it.kind, it.date));
         let has_death =
             |it: &PersonVersion| it.death.as_ref().map(|it| (it.kind, it.date)) == stated;
-        let mut doubt = self.doubt_about_change(row, &record, &changes.data)?;
+        let of_number = self.doubt_about_number(row, &record, &mut changes.outdated)?;
+        let mut doubt = self
+            .doubt_about_change(row, &record, &changes.data)?
+            .or(of_number);
         if stated.is_some() && !has_death(&record.newest) {
             match record.versions.iter().any(has_death) {
                 true => changes.outdated.push("death"),
