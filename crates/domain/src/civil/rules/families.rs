@@ -11,6 +11,7 @@ mod couples;
 pub(crate) mod dates;
 mod derive;
 mod entry;
+mod heads;
 mod household;
 mod lifted;
 mod marriages;
@@ -59,7 +60,7 @@ pub(crate) struct Family<'a> {
     /// Records to compare again with those that they name.
     pub(crate) pending: Vec<At>,
     /// The heads that these searches have found. Linking changes no form's household or address.
-    heads: BTreeMap<Vec<(Term, Search)>, household::Heads<household::Head>>,
+    heads: BTreeMap<Vec<(Term, Search)>, heads::Heads<heads::Head>>,
     /// Whether records are opened when they are staged.
     is_open: bool,
     /// One entry for each opened record.
@@ -204,7 +205,7 @@ impl<'a> Family<'a> {
             .chain([after])
             .filter(|it| household::claims_headship(it))
         {
-            searches.extend(self.searches_for_heads(&version.data, household::Streets::Own));
+            searches.extend(self.searches_for_heads(&version.data, heads::Streets::Own));
             searches.extend(members(version, version));
         }
         if self.is_open

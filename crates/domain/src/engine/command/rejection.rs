@@ -279,7 +279,7 @@ pub enum Rejection {
 }
 
 fn why_held(field: &str) -> String {
-    if field == crate::person::rules::registered::RELATION {
+    if field == Rejection::RELATION {
         "the records of the member and the head do not allow this relation".to_owned()
     } else {
         format!(
@@ -334,6 +334,9 @@ impl PlaceProblem {
 }
 
 impl Rejection {
+    /// The path of a corrected relation to the head.
+    pub(crate) const RELATION: &str = "relation";
+
     /// A stable name in upper case, the same as in the table of public error codes.
     #[must_use]
     pub const fn name(&self) -> &'static str {

@@ -14,9 +14,6 @@ use crate::{
     TemporaryStay, ViewFault,
 };
 
-/// The path of [`CorrectPerson::to_head`] in a refusal.
-pub(crate) const RELATION: &str = "relation";
-
 /// What a correction enters.
 pub(super) struct Corrected {
     pub(super) data: Arc<PersonData>,
@@ -82,7 +79,7 @@ fn may_correct_relation(
     command: &CorrectPerson,
     current: &PersonVersion,
 ) -> Result<Result<(), Rejection>, ViewFault> {
-    let field = String::from(RELATION);
+    let field = String::from(Rejection::RELATION);
     if command.since.is_some() {
         return Ok(Err(Rejection::NotChangeable { field }));
     }

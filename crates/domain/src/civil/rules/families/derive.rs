@@ -53,7 +53,7 @@ impl Family<'_> {
             return Ok(Err(Rejection::HeldByLink { field }));
         }
         if self.overrules_relation()? {
-            let field = String::from(crate::person::rules::registered::RELATION);
+            let field = String::from(Rejection::RELATION);
             return Ok(Err(Rejection::HeldByLink { field }));
         }
         self.recheck_kinship(derived)?;

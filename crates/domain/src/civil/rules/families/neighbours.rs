@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::Family;
-use super::household::{Streets, claims_headship};
+use super::heads::Streets;
+use super::household::claims_headship;
 use crate::civil::entered::as_entered;
 use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::Change;
