@@ -146,7 +146,7 @@ async fn released_backups_restore_to_a_point_in_the_log_archive() {
             for recorded in recordings(release, "point.jsonl") {
                 let mut output = rerun(&fixture.desk, &recorded);
                 let mut expected = recorded["output"].clone();
-                remove_linking(&expected, &mut output);
+                remove_migration(&recorded, &mut output);
                 if let Some(entries) = output[0].get_mut("entries").and_then(Value::as_array_mut) {
                     let added = entries.iter().position(|it| it["entry"]["id"] == "other2");
                     assert_eq!(entries.remove(added.unwrap())["entry"]["suspended"], true);
@@ -397,23 +397,11 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk, stride: usi
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let command = recorded["command"].as_str().unwrap();
         let mut output = Value::from(parse_documents(&run(desk, command, exit)));
-        if command.contains("scan --unit") {
-            // Level 5 orders a unit's residents by household number.
-            let old = recorded["output"][0]["persons"].as_array().unwrap();
-            let place = |new: &Value| {
-                old.iter()
-                    .position(|it| it["person_id"] == new["person_id"])
-            };
-            output[0]["persons"]
-                .as_array_mut()
-                .unwrap()
-                .sort_by_key(place);
-        }
         if is_before_level_4 {
             remove_pin_tasks(&mut output);
         }
         remove_take_backs(&recorded["output"], &mut output);
-        linked += remove_linking(&recorded["output"], &mut output);
+        linked += remove_migration(&recorded, &mut output);
         let old = &recorded["output"];
         remove_shipped_holidays(old, &mut output);
         if counts_emigrants && command.contains("unit count --consistency") {
@@ -449,6 +437,23 @@ fn assert_same_records_with_families(release: &Release, desk: &Desk, stride: usi
     }
     assert!(linked > 0, "the migration linked nobody");
     desk.types("banyan verify").ends_with(0);
+}
+
+/// Like [`remove_linking`], and undoes level 5's order of a unit's residents.
+fn remove_migration(recorded: &Value, new: &mut Value) -> usize {
+    if recorded["command"]
+        .as_str()
+        .unwrap()
+        .contains("scan --unit")
+    {
+        let old = recorded["output"][0]["persons"].as_array().unwrap();
+        let place = |new: &Value| {
+            old.iter()
+                .position(|it| it["person_id"] == new["person_id"])
+        };
+        new[0]["persons"].as_array_mut().unwrap().sort_by_key(place);
+    }
+    remove_linking(&recorded["output"], new)
 }
 
 /// Takes the migration's additions out of `new`, and returns how many records had any. Fields,

@@ -14,14 +14,15 @@ use super::http_edge::get_tls;
 
 #[test]
 fn metrics_only_grow() {
-    // These have no samples until another voter is heard, a TLS handshake fails, and the first
-    // forecast is made.
+    // These have no samples until another voter is heard, a TLS handshake fails, and one more
+    // loss would stop writes.
     let late = [
         "banyan_voter_clock_offset_seconds{",
         "banyan_tls_refusals_total{",
         "banyan_loss_stops{",
     ];
-    let cluster = TestCluster::start(3);
+    let mut cluster = TestCluster::start(3);
+    cluster.stop(2);
     let operator = format!("banyan://{CLUSTER}/operator/operator@central");
     let scrape = cluster.run(async {
         let address = ("127.0.0.1", cluster.http_ports[0]);

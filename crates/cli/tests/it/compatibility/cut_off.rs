@@ -10,7 +10,7 @@ use time::OffsetDateTime;
 use super::release::{Release, parse_documents};
 use super::{
     Fixture, LocalCluster, Options, PortPolicy, assert_same_shape, assert_same_values,
-    remove_linking,
+    remove_migration,
 };
 use crate::desk::{Desk, Said};
 
@@ -115,7 +115,7 @@ fn assert_same_reads(release: &Release, desk: &Desk) {
         let exit = i32::try_from(recorded["exit"].as_i64().unwrap()).unwrap();
         let said = super::run(desk, &format!("{CLOCK} {command}"), exit);
         let mut output = Value::from(parse_documents(&said));
-        remove_linking(&recorded["output"], &mut output);
+        remove_migration(&recorded, &mut output);
         assert_same_shape(&recorded, &output);
         assert_same_values(&recorded["output"], &output, &command);
     }
