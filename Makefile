@@ -276,7 +276,7 @@ test-interop: rocksdb test-tools ## Install other programs and test against them
 	  echo "test-interop: skipping pymrtd. Set PYMRTD_DIR; see docs/reference/card-signing.md."
 	fi
 	$(call run_tests,--ignored $(INTEROP) $(if $(PYMRTD_DIR),,--skip interop_pymrtd))
-	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth documents
+	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth documents reviews
 
 test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests

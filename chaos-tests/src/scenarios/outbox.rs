@@ -148,6 +148,7 @@ fn change_directory(expected_version: u32, entry: v1::DirectoryEntry) -> v1::Com
     let change = v1::ChangeDirectory {
         entry: Some(entry),
         expected_version,
+        ..Default::default()
     };
     v1::Command {
         kind: Some(Kind::ChangeDirectory(change.into())),

@@ -393,6 +393,10 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
             "life status",
             version.is_voided() == (record.step == VoidStep::Confirm),
         ),
+        Command::CorrectDocument(it) => same(
+            "corrected document",
+            version.revision.corrects_document == Some(it.event),
+        ),
         Command::RevertEvent(it) => {
             let (asked, revision) = (Some((it.event, it.date)), version.revision);
             let [done, open] = [revision.amends, revision.request.map(|it| it.0)]

@@ -210,6 +210,7 @@ async fn onboard(cluster: &LocalCluster) -> anyhow::Result<()> {
             kind: Some(Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
                 entry: Some(entry),
                 expected_version: 0,
+                ..Default::default()
             }))),
         };
         centre.submit(banyan_client::new_key(), command).await?;

@@ -78,6 +78,19 @@ impl Face {
     }
 }
 
+/// The first character of a text that cards and documents cannot print.
+#[must_use]
+pub fn unprintable_character(text: &str) -> Option<char> {
+    use dejavu::sans_condensed::{bold, regular};
+    let faces = [regular(), bold()].map(Face::parse);
+    text.chars().find(|character| {
+        faces
+            .iter()
+            .flatten()
+            .any(|face| face.glyph(*character).is_none())
+    })
+}
+
 /// A font and the glyphs that one document uses.
 pub(crate) struct Font {
     pub(crate) name: Name<'static>,
@@ -241,4 +254,15 @@ fn outside_names(line: &[Glyph]) -> Option<usize> {
             !is_capital(before) || !is_capital(line.get(at + 1..))
         })
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_character_without_a_glyph_is_unprintable() {
+        assert_eq!(unprintable_character("Nguyễn Thị Hường"), None);
+        assert_eq!(unprintable_character("Chu 明 An"), Some('明'));
+    }
 }

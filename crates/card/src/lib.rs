@@ -30,6 +30,7 @@ mod verify;
 
 pub use crypto::Unsupported;
 pub use data::{CardData, Images, PartialDate, SERIAL_MAX, Sex, TEXT_CHARS_MAX};
+pub use font::unprintable_character;
 pub use garbling::{has_garbled_letters, is_garbled_qr, may_have_lost_letters};
 pub use package::{Package, WriteError};
 pub use printer::PrinterKey;

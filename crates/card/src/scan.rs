@@ -5,7 +5,7 @@ use std::fmt;
 use time::Date;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::{PartialDate, Sex, data::is_digits, mrz, qr};
+use crate::{CardData, PartialDate, Sex, data::is_digits, mrz, qr};
 
 const BYTES_MAX: usize = 8_192;
 
@@ -28,6 +28,8 @@ pub struct Holder {
     pub birth: Option<PartialDate>,
     /// `None` if unreadable.
     pub sex: Option<Sex>,
+    /// As scanned.
+    pub residence: String,
     pub issued: Date,
 }
 
@@ -53,17 +55,30 @@ pub fn parse(text: &str) -> Result<Scan, ScanError> {
     if text.len() > BYTES_MAX {
         return Err(ScanError::Format);
     }
-    let name = text.split('|').nth(2).unwrap_or_default();
-    let mut text = text.to_ascii_uppercase();
-    text.retain(|c| !c.is_whitespace() && !c.is_control() && c != '\u{feff}');
     if text.contains('|') {
-        parse_qr(&text, name)
+        parse_qr(text)
     } else {
-        parse_mrz(&text)
+        parse_mrz(&compact(text))
     }
 }
 
-fn parse_qr(text: &str, name: &str) -> Result<Scan, ScanError> {
+/// Whether a scanned MRZ is the one that is printed for this data. Its name has no check digit, and
+/// anyone can compute the others.
+#[must_use]
+pub fn is_mrz_of(text: &str, data: &CardData) -> bool {
+    let lines = data.normalized().and_then(|data| mrz::lines(&data));
+    lines.is_ok_and(|lines| lines.concat() == compact(text))
+}
+
+fn compact(text: &str) -> String {
+    let mut text = text.to_ascii_uppercase();
+    text.retain(|c| !c.is_whitespace() && !c.is_control() && c != '\u{feff}');
+    text
+}
+
+fn parse_qr(scanned: &str) -> Result<Scan, ScanError> {
+    let as_scanned = |at| scanned.split('|').nth(at).unwrap_or_default();
+    let (name, text) = (as_scanned(2), compact(scanned));
     let fields: Vec<_> = text.split('|').collect();
     let [pin, _, _, birth, sex, _, issued, extra @ ..] = fields.as_slice() else {
         return Err(ScanError::Format);
@@ -85,6 +100,7 @@ fn parse_qr(text: &str, name: &str) -> Result<Scan, ScanError> {
                     .nfc()
                     .eq(it.text().to_lowercase().chars())
             }),
+        residence: as_scanned(5).to_owned(),
         issued: issued.ok_or(ScanError::Field("issue date"))?,
     };
     let mut serials = extra

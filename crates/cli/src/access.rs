@@ -264,13 +264,17 @@ async fn verify(global: &Global) -> Result<Exit, Failure> {
                 all.node, all.records, all.unanchored
             );
             for it in &all.violations {
-                text += &format!(
-                    "\nchain {}, records {} to {}: {}",
-                    it.chain, it.first, it.last, it.problem
-                );
+                let place = match it.chain.as_str() {
+                    "" => "the whole log".to_owned(),
+                    chain => format!("chain {chain}, records {} to {}", it.first, it.last),
+                };
+                text += &format!("\n{place}: {}", it.problem);
             }
             if all.violations.is_empty() {
                 text += "\nNo record is changed or missing.";
+            } else {
+                text += "\nCheck the other voters with --node. Ask an operator to repair this copy \
+                         from one of theirs, or from a backup.";
             }
             text
         });
@@ -305,11 +309,16 @@ pub(crate) async fn audit(global: &Global, Audit::List(filter): Audit) -> Result
     global.output().answer(&AuditPage::from(all.clone()), || {
         let mut rows = table(["time", "caller", "office", "command", "person", "decision"]);
         rows.add_rows(all.records.into_iter().map(|it| {
+            let note = match &it.entry {
+                Some(entry) => format!(" ({} {} {})", entry.kind, entry.id, entry.change),
+                None if it.indirect => " (indirect)".to_owned(),
+                None => String::new(),
+            };
             [
                 moment::local(it.time_ms),
                 it.principal,
                 it.office,
-                it.command + if it.indirect { " (indirect)" } else { "" },
+                it.command + note.as_str(),
                 it.pin,
                 it.decision,
             ]

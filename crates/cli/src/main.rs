@@ -60,7 +60,7 @@ struct Cli {
 
 const ENDINGS: &str = "\
 Exit codes: 0 success, 1 failure, 2 invalid request, 3 rejected by the registry, 4 not found, 5 \
-unavailable (retry), 6 outcome unknown (retry with the same key), 7 permission denied, 8 partial \
+unavailable (retry), 6 outcome unknown (retry with the printed --key), 7 permission denied, 8 partial \
 success, 9 encryption key missing or wrong, 10 queued but not yet registered.
 `banyan explain CODE` describes an error, and `banyan schema COMMAND` the output of --json.";
 
@@ -236,7 +236,12 @@ fn main() -> ExitCode {
     match runtime.block_on(run(cli)) {
         Ok(exit) => exit.into(),
         Err(failure) => {
-            let failure = failure.after(&typed);
+            let mut failure = failure.after(&typed);
+            if !output.json
+                && let Some(command) = typed.definition(&Cli::command())
+            {
+                failure = failure.naming_flags(command);
+            }
             failure.print(output);
             failure.exit.into()
         }

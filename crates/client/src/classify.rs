@@ -59,7 +59,7 @@ impl Trouble {
         }
         Self {
             next: Next::Other(None),
-            reason: chain(status),
+            reason: broken_call(status),
             detail: None,
             maybe_applied: !never_sent(status),
         }
@@ -206,6 +206,17 @@ fn distrusting_text(text: &str) -> Option<String> {
     Some(found)
 }
 
+/// Why a call failed that no node refused. The errors of the transport layers are only logged.
+fn broken_call(status: &Status) -> String {
+    let causes = chain(status);
+    tracing::debug!(%causes, "a call failed");
+    match sources(status).skip(1).last() {
+        Some(cause) if never_sent(status) => format!("cannot connect: {cause}"),
+        Some(_) => "the connection to the node was lost".to_owned(),
+        None => causes,
+    }
+}
+
 /// The text of a status and of its sources, on one line.
 fn chain(status: &Status) -> String {
     let mut text = format!("{:?}: {}", status.code(), status.message());
@@ -217,4 +228,17 @@ fn chain(status: &Status) -> String {
         }
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_connection_is_told_without_the_system_error() {
+        let reset = std::io::Error::from_raw_os_error(104);
+        let trouble = Trouble::of_status(&Status::from_error(Box::new(reset)));
+        assert_eq!(trouble.reason, "the connection to the node was lost");
+        assert!(trouble.maybe_applied);
+    }
 }

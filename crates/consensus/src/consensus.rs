@@ -379,6 +379,13 @@ where
         self.inner.clocks.verdict(clock.now(), clock.boot_time())
     }
 
+    /// Whether too few voters have answered to confirm this node's clock, and none contradicts it.
+    #[must_use]
+    pub fn clocks_are_silent(&self) -> bool {
+        let (clock, clocks) = (&self.inner.clock, &self.inner.clocks);
+        clocks.only_lacks_answers(clock.now(), clock.boot_time())
+    }
+
     /// By how many milliseconds the clock of each other voter is ahead of this node's; negative: behind. Those that were not heard within ten
     /// seconds are missing.
     #[must_use]

@@ -18,6 +18,7 @@ mod past;
 mod person_form;
 pub(crate) mod queued;
 mod record;
+mod referral;
 mod registration;
 mod relatives;
 mod requests;
@@ -26,6 +27,7 @@ pub(crate) mod reversal;
 pub(crate) mod saved;
 pub(crate) mod search;
 mod short_stays;
+mod source_document;
 mod subject;
 pub(crate) mod tasks;
 mod tenants;
@@ -34,6 +36,7 @@ use axum::Router;
 
 use crate::route::{get, get_post, post};
 use crate::{Console, Group, Link};
+pub(crate) use correction::linked_name;
 
 pub(crate) const OFFICES: &[&str] = &["registrar", "centre"];
 
@@ -74,6 +77,10 @@ fn routes() -> Router<Console> {
         .route(
             "/console/persons/{id}/revert/{version}/{action}",
             get_post(reversal::form),
+        )
+        .route(
+            "/console/persons/{id}/document/{version}",
+            get_post(source_document::form),
         )
         .route("/console/persons/{id}/duplicate", get(duplicates::compare))
         .route("/console/persons/{id}/correct", get_post(correction::form))

@@ -1,6 +1,8 @@
 //! Checks that every command and RPC has a page, or a reason in `coverage.txt` for having none,
 //! and that the benchmark has a sample of every RPC and page.
 
+mod reviews;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -106,7 +108,11 @@ fn every_listed_page_has_a_route() {
 /// Some variants share a command's name, such as a marriage with a foreigner.
 #[test]
 fn the_pages_build_every_request_and_variant_that_has_no_reason() {
-    let source = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    let mut source = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    // The pages share the command that saves a referral with the CLI.
+    if source.contains(concat!("referral.", "saved_as(")) {
+        source += include_str!("../../wire/src/referrals.rs");
+    }
     let proto = include_str!("../../../proto/banyan/v1/registry.proto");
     let kinds = proto
         .split_once("oneof kind {")

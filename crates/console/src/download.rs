@@ -10,7 +10,7 @@ use banyan_reports::{Format, Sheet};
 use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -35,7 +35,7 @@ pub(crate) fn format(input: &Input) -> Option<Format> {
     }
 }
 
-pub(crate) fn buttons(page: &Page) -> Markup {
+pub(crate) fn buttons(page: &Page) -> Html {
     html! {
         button.button.secondary name="download" value="xlsx" { (page.t("report.as_xlsx")) }
         button.button.secondary name="download" value="csv" { (page.t("report.as_csv")) }

@@ -14,7 +14,7 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::counter::moves;
 use crate::{Input, Page, person, ui};
@@ -26,7 +26,7 @@ use store::{DRAFT_DAYS, DRAFTS_MAX, Stage, View};
 pub(crate) use visit::{Step, Visit};
 
 /// The user's drafts, newest first.
-pub(crate) async fn list(page: &Page) -> Markup {
+pub(crate) async fn list(page: &Page) -> Html {
     let drafts = page.views().drafts(&owner(page), page.now_ms());
     let mut names = Vec::new();
     for draft in &drafts {
@@ -85,7 +85,7 @@ async fn subject(page: &Page, draft: &View) -> Option<String> {
     found.as_ref().map(person::name)
 }
 
-fn discard_button(page: &Page, draft: &View) -> Markup {
+fn discard_button(page: &Page, draft: &View) -> Html {
     html! {
         form method="post" action={ "/console/drafts/" (draft.id) "/discard" } {
             button.link { (page.t("draft.discard")) }

@@ -4,13 +4,14 @@ mod describe;
 mod family;
 mod shared;
 mod siblings;
+pub(crate) mod units;
 
 use std::time::Duration;
 
 use banyan_domain::FindingCode;
 use banyan_wire::command::fingerprint;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::Sent;
 use crate::{Group, Input, Page, outbox, person, ui};
@@ -31,11 +32,15 @@ pub(crate) struct Review {
     pub(crate) irreversible: bool,
     family: Option<Family>,
     description: Description,
+    units: Html,
     findings: Vec<v1::Finding>,
     candidates: Vec<v1::PersonVersion>,
     siblings: Siblings,
     late: bool,
     certificate_used: bool,
+    /// The command opens a move request that another ward must confirm.
+    asks_old_ward: bool,
+    entry_repeated: bool,
     waiting: Vec<v1::WaitingGrant>,
     digest: String,
 }
@@ -67,9 +72,15 @@ impl Review {
             irreversible: !description.irreversible.is_empty(),
             family,
             description,
+            units: effects
+                .map(|it| units::render(page, it))
+                .unwrap_or_default(),
             findings: other_findings(accepted),
             late: accepted.late,
             certificate_used: effects.is_some_and(|it| it.certificate_used),
+            asks_old_ward: matches!(command.kind, Some(Kind::RequestMove(_)))
+                && effects.is_some_and(|it| it.move_waits),
+            entry_repeated: effects.is_some_and(|it| it.entry_repeated),
             waiting: accepted.waiting.clone(),
             digest: digest(command, accepted, &candidates),
             candidates,
@@ -83,7 +94,7 @@ impl Review {
     }
 
     /// Goes inside the form that confirms the command.
-    pub(crate) fn render(&self, page: &Page, input: &Input) -> Markup {
+    pub(crate) fn render(&self, page: &Page, input: &Input) -> Html {
         let is_same = input.get("reviewed") == self.digest;
         let acknowledged = is_same && input.checked("acknowledged");
         let is_missing = is_same && !acknowledged;
@@ -93,12 +104,15 @@ impl Review {
                 @if input.checked("reviewed") && !is_same {
                     p.notice.bad role="alert" tabindex="-1" autofocus { (page.t("effects.changed")) }
                 }
+                @if self.asks_old_ward { p.notice.warn { (page.t("moves.request_note")) } }
                 (person::findings(page, &self.findings))
                 @if self.late { p.notice.warn { (page.t("job.late")) } }
                 @if self.certificate_used { p.notice.warn { (page.t("effects.certificate_used")) } }
+                @if self.entry_repeated { p.notice.warn { (page.t("effects.entry_repeated")) } }
                 (crate::admin::waiting::notice(page, &self.waiting))
                 @if let Some(family) = &self.family { (family.render(page)) }
                 (self.description.render(page))
+                (self.units)
                 (self.siblings.render(page))
                 @if !self.candidates.is_empty() {
                     .notice.warn.candidates {
@@ -177,7 +191,7 @@ pub(crate) async fn try_to_catch_up(page: &Page) {
 }
 
 /// The findings of a saved command, with the records that it may duplicate.
-pub(crate) fn warnings(page: &Page, accepted: &v1::Accepted) -> Markup {
+pub(crate) fn warnings(page: &Page, accepted: &v1::Accepted) -> Html {
     html! {
         (person::findings(page, &other_findings(accepted)))
         @if !accepted.candidates.is_empty() {
@@ -246,7 +260,7 @@ async fn candidates(
     Ok(all)
 }
 
-pub(crate) fn candidate_list(page: &Page, candidates: &[v1::PersonVersion]) -> Markup {
+pub(crate) fn candidate_list(page: &Page, candidates: &[v1::PersonVersion]) -> Html {
     let shown = [
         "field.father",
         "field.mother",
@@ -303,6 +317,12 @@ fn digest(
         }
         add(effects.records.iter().map(|it| it.move_lapses).collect());
         add(effects.certificate_used.into());
+        add(effects.move_waits.into());
+        add(effects.entry_repeated.into());
+        // The counts of residents change all day.
+        for it in &effects.units {
+            add(serde_json::json!([it.before, it.after, it.namesakes]));
+        }
         for it in &effects.households {
             add(serde_json::json!([
                 it.household_id,

@@ -6,23 +6,23 @@ use banyan_domain::values::Fault;
 use banyan_import::values;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::ErrorDetail;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::failure::status;
 use crate::form::Field;
 use crate::{Input, Page, ui};
 
 pub(crate) enum Output {
-    Shown(Markup),
+    Shown(Html),
     File(Response),
 }
 
 pub(crate) struct Filter {
     pub(crate) title: &'static str,
-    pub(crate) tabs: Markup,
+    pub(crate) tabs: Html,
     pub(crate) fields: Vec<Field>,
     /// The first one submits the form.
-    pub(crate) buttons: Markup,
+    pub(crate) buttons: Html,
 }
 
 impl Filter {
@@ -70,7 +70,7 @@ pub(crate) fn next_page(
     label: &str,
     cursor: &str,
     seen: usize,
-) -> Markup {
+) -> Html {
     let kept = input
         .all()
         .iter()

@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use banyan_domain::CommandName;
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::Markup;
+use maud::Html;
 
 use crate::drafts::Step;
 use crate::failure::{self, is_temporary, status};
@@ -30,8 +30,8 @@ pub(crate) use source::source_fields;
 pub(crate) struct Form {
     title: String,
     fields: Vec<Field>,
-    intro: Markup,
-    review_note: Markup,
+    intro: Html,
+    review_note: Html,
     danger: bool,
     queueable: Option<CommandName>,
     refusal: Option<&'static str>,
@@ -50,12 +50,12 @@ impl Form {
     }
 
     /// Adds content above the fields and the review.
-    pub(crate) fn intro(self, intro: Markup) -> Self {
+    pub(crate) fn intro(self, intro: Html) -> Self {
         Self { intro, ..self }
     }
 
     /// Adds content above the review's buttons.
-    pub(crate) fn review_note(self, review_note: Markup) -> Self {
+    pub(crate) fn review_note(self, review_note: Html) -> Self {
         Self {
             review_note,
             ..self
@@ -94,7 +94,25 @@ impl Form {
         Ok(accepted)
     }
 
-    /// The same steps for an operation that is no command, and so has no dry run.
+    /// Asks the service what the operation after [`Self::confirm`] would do, if the review is due.
+    /// Its answer becomes the review's note, and its refusal is shown with the fields.
+    pub(crate) async fn preview(
+        self,
+        page: &Page,
+        input: &Input,
+        dry_run: impl Future<Output = Result<Html, ErrorDetail>>,
+    ) -> Result<Self, Failure> {
+        if is_confirmed(page, input) || !self.validate(page, input).await?.is_empty() {
+            return Ok(self);
+        }
+        match dry_run.await {
+            Ok(note) => Ok(self.review_note(note)),
+            Err(detail) => Err(self.refused(page, input, &detail).await.into()),
+        }
+    }
+
+    /// The same steps for an operation that is not one command. Call [`Self::preview`] first if it
+    /// has a dry run.
     pub(crate) async fn confirm(&self, page: &Page, input: &Input) -> Result<(), Failure> {
         let problems = self.validate(page, input).await?;
         if !problems.is_empty() || input.get("step") == "check" {
@@ -124,6 +142,7 @@ impl Form {
             let mut all = Vec::from_iter(
                 faults.map(|it| (it.field.clone(), language.fault_text(detail, it))),
             );
+            self.name_absent_fields(language, detail, &mut all);
             if all.is_empty() {
                 all.push((String::new(), language.error_text(detail)));
             }
@@ -217,18 +236,37 @@ impl Form {
         problems: Vec<Problem>,
         submitted: bool,
     ) -> Response {
-        let reasons = if detail.known_code() == Some(Code::IdempotencyKeyReused) {
+        let mut reasons = if detail.known_code() == Some(Code::IdempotencyKeyReused) {
             vec![(String::new(), page.t("form.sent_before").to_owned())]
         } else if detail.faults.is_empty() && !problems.is_empty() {
             Vec::new()
         } else {
             Box::pin(failure::problems(page, command, detail)).await
         };
+        self.name_absent_fields(page.language, detail, &mut reasons);
         let problems = self.place(problems, reasons);
         let renewed = spends_key(detail, submitted).then(|| with_new_key(page, input));
-        let advice = crate::counter::reversal::obstacle(page, detail);
+        let advice = Box::pin(crate::counter::linked_name::advice(page, command, detail)).await;
+        let advice = advice.or_else(|| crate::counter::reversal::obstacle(page, detail));
         self.edit_with(page, renewed.as_ref().unwrap_or(input), &problems, advice)
             .await
+    }
+
+    /// Puts a label before each fault that cannot be shown beside its field.
+    fn name_absent_fields(
+        &self,
+        language: Language,
+        detail: &ErrorDetail,
+        reasons: &mut [(String, String)],
+    ) {
+        if detail.known_code() != Some(Code::InvalidFields) {
+            return;
+        }
+        for (path, text) in reasons {
+            if !path.is_empty() && !self.fields.iter().any(|field| field.owns(path)) {
+                *text = format!("{}: {text}", language.field_label(path));
+            }
+        }
     }
 
     /// Adds reasons, given with the paths of their fields. A field shows only its first problem.

@@ -33,6 +33,8 @@ const SHELL: Group = Group {
         include_str!("shell/errors.txt"),
         include_str!("shell/causes.txt"),
         include_str!("shell/faults.txt"),
+        include_str!("shell/fault_fields.txt"),
+        include_str!("shell/next_steps.txt"),
     ),
     style: include_str!("shell/style.css"),
     script: concat!(

@@ -1,6 +1,7 @@
 //! Languages and message catalogues. A catalogue line reads `key | English | Vietnamese`.
 
 mod errors;
+mod next_steps;
 
 use std::collections::HashMap;
 use std::fmt::Display;

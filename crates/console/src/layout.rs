@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderMap, Uri};
 use banyan_wire::v1::AsOf;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use crate::group::navigation;
 use crate::i18n::Language;
@@ -12,7 +12,7 @@ use crate::{Page, ui};
 /// Older data gets a warning at the top of the page.
 pub(crate) const STALE_MS: u64 = 5000;
 
-pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Markup) -> Markup {
+pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Html) -> Html {
     let actor = page.actor();
     let here = match page.uri.path().split('/').nth(2) {
         Some("persons" | "scans" | "documents") => "/console/counter",
@@ -63,18 +63,20 @@ pub(crate) fn signed_in(page: &Page, title: &str, as_of: Option<&AsOf>, body: Ma
 }
 
 /// Says what this node cannot do at the moment, and how old its data is.
-fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
+fn warnings(page: &Page, as_of: Option<&AsOf>) -> Html {
     let is_citizen = page.actor().citizen().is_some();
     let writes = is_citizen || page.require(crate::counter::OFFICES).is_ok();
     let stale = stale_warning(page, as_of);
     html! {
         @if page.service().is_cut_off() && !is_citizen {
             .notice.warn role="status" {
-                strong { (page.t("outbox.cut_off")) } " "
+                @let cause = if page.service().is_central() { "outbox.no_quorum" } else { "outbox.cut_off" };
+                strong { (page.t(cause)) } " "
                 @if page.can_queue() {
                     (page.t("outbox.cut_off.help"))
                 } @else if writes {
-                    (page.t("shell.cannot_save")) " " (page.t("shell.cannot_save.help"))
+                    (page.t("shell.cannot_save")) " " (page.t("shell.cannot_save.help")) " "
+                    (page.t("outbox.cut_off.others"))
                 }
                 @if let Some(stale) = stale { br; (stale) }
             }
@@ -93,13 +95,13 @@ fn warnings(page: &Page, as_of: Option<&AsOf>) -> Markup {
 }
 
 /// Says how old the data is, unless it is fresh.
-pub(crate) fn stale_warning(page: &Page, as_of: Option<&AsOf>) -> Option<Markup> {
+pub(crate) fn stale_warning(page: &Page, as_of: Option<&AsOf>) -> Option<Html> {
     let stale = as_of.filter(|it| it.staleness_ms.is_none_or(|ms| ms > STALE_MS));
     stale.map(|it| html! { strong { (page.t("shell.stale")) } " " (freshness(page, it)) })
 }
 
 /// A page for a visitor without a session, with an optional sign-in link.
-pub(crate) fn notice(headers: &HeaderMap, key: &str, links: &[(&str, String)]) -> Markup {
+pub(crate) fn notice(headers: &HeaderMap, key: &str, links: &[(&str, String)]) -> Html {
     let language = Language::of(headers, &Uri::default());
     let content = html! {
         main.container id="main" {
@@ -126,7 +128,7 @@ fn freshness(page: &Page, as_of: &AsOf) -> String {
     }
 }
 
-fn language_switch(page: &Page) -> Markup {
+fn language_switch(page: &Page) -> Html {
     let other = match page.language {
         Language::English => Language::Vietnamese,
         Language::Vietnamese => Language::English,
@@ -141,7 +143,7 @@ fn language_switch(page: &Page) -> Markup {
     html! { a id="language" href=(address) lang=(other.tag()) { (other.t("shell.language")) } }
 }
 
-pub(crate) fn document(language: Language, title: &str, header: Markup, content: Markup) -> Markup {
+pub(crate) fn document(language: Language, title: &str, header: Html, content: Html) -> Html {
     let asset = |name: &str| format!("/console/assets/{name}?v={}", *ASSET_VERSION);
     html! {
         (DOCTYPE)

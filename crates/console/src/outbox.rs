@@ -9,7 +9,7 @@ use banyan_document::{slip_number, tracking_number};
 use banyan_domain::IdempotencyKey;
 use banyan_domain::outbox::Tracking;
 use banyan_wire::v1::{self, ErrorDetail, OutboxState as State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::route::{get, get_post};
 use crate::{Group, Link, Page};
@@ -80,7 +80,7 @@ fn heading(state: State, is_cancelled: bool) -> (&'static str, &'static str) {
 pub(crate) fn verdict(
     language: crate::i18n::Language,
     response: &v1::VerifyDocumentResponse,
-) -> Markup {
+) -> Html {
     let words = crate::documents::wording(language);
     let (key, tone) = heading(response.outbox_state(), response.reason == "cancelled");
     html! {
@@ -95,6 +95,22 @@ pub(crate) fn verdict(
 mod tests {
     use super::*;
     use crate::i18n::Language;
+
+    #[test]
+    fn every_notice_of_a_cut_off_server_names_the_outbox() {
+        for (language, outbox) in [
+            (Language::English, "outbox"),
+            (Language::Vietnamese, "hàng chờ"),
+        ] {
+            for key in [
+                "outbox.cut_off.help",
+                "outbox.cut_off.others",
+                "cluster.cut_off",
+            ] {
+                assert!(language.t(key).contains(outbox), "{key}");
+            }
+        }
+    }
 
     #[test]
     fn every_reason_has_a_label_and_advice() {

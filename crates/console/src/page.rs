@@ -10,7 +10,7 @@ use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
-use axum::response::{Html, IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Response};
 use banyan_domain::law::policy::Denial;
 use banyan_domain::{
     Actor, AreaCode, CalendarDate, IdempotencyKey, PersonId, PersonRef, Timestamp,
@@ -25,7 +25,7 @@ use banyan_service::{Authenticated, CallContext, Service};
 use banyan_wire::errors::Code;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::drafts::{Views, Visit};
 use crate::i18n::Language;
@@ -107,7 +107,7 @@ impl Page {
     }
 
     /// Warns that a job needs feature level 3, unless the cluster has it.
-    pub(crate) fn upgrade_notice(&self) -> Markup {
+    pub(crate) fn upgrade_notice(&self) -> Html {
         html! { @if !self.service().has_level_three() { p.notice.warn { (self.t("FEATURE_NOT_ENABLED")) } } }
     }
 
@@ -230,11 +230,16 @@ impl Page {
 
     /// Reads a record by its key. One that the caller may not read in full is not found.
     pub(crate) async fn person(&self, id: u64) -> Result<v1::PersonVersion, Failure> {
+        let number = self.number_of(id)?;
+        self.look_up(&number).await?.ok_or(Failure::NotFound)
+    }
+
+    /// The number by which to request a record that the caller may read in full.
+    pub(crate) fn number_of(&self, id: u64) -> Result<String, Failure> {
         let reference = self
             .service()
             .person_reference(self.actor(), PersonId(id))?;
-        let number = reference.ok_or(Failure::NotFound)?.text();
-        self.look_up(&number).await?.ok_or(Failure::NotFound)
+        Ok(reference.ok_or(Failure::NotFound)?.text())
     }
 
     /// Reads a record by PIN or record number.
@@ -257,7 +262,7 @@ impl Page {
         Ok(response.person)
     }
 
-    fn person_request(&self, number: &str) -> v1::GetPersonRequest {
+    pub(crate) fn person_request(&self, number: &str) -> v1::GetPersonRequest {
         v1::GetPersonRequest {
             number: Some(v1::get_person_request::Number::Pin(number.to_owned())),
             purpose: self.purpose(),
@@ -430,19 +435,23 @@ impl Page {
     }
 
     /// Renders a page under a heading. Browsers keep titles, so they must not name a person.
-    pub(crate) fn render(&self, title: &str, body: Markup) -> Response {
+    pub(crate) fn render(&self, title: &str, body: Html) -> Response {
         self.render_bare(title, html! { h1 { (title) } (body) })
     }
 
     /// Renders a page whose body has its own heading.
-    pub(crate) fn render_bare(&self, title: &str, body: Markup) -> Response {
+    pub(crate) fn render_bare(&self, title: &str, body: Html) -> Response {
         let as_of = self
             .stalest
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
         let document = layout::signed_in(self, title, as_of.as_ref(), body);
-        (Extension(Rendered), Html(document.into_string())).into_response()
+        (
+            Extension(Rendered),
+            axum::response::Html(document.into_string()),
+        )
+            .into_response()
     }
 }
 

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::units::PlaceOf;
 use banyan_domain::values::limits::GET_PERSONS_MAX;
-use banyan_domain::{FieldInfo, Section};
+use banyan_domain::{FieldInfo, FindingCode, Section};
 use banyan_service::access::AsRelatives;
 use banyan_wire::person::{Entry, Slot, slot};
 use banyan_wire::text::CodeList;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::places::Naming;
 use crate::{Page, relation, ui};
@@ -105,13 +105,13 @@ pub(crate) fn identity(person: &v1::PersonVersion) -> String {
 }
 
 /// The name, linked to the record if the caller may read all of it.
-pub(crate) fn link(person: &v1::PersonVersion) -> Markup {
+pub(crate) fn link(person: &v1::PersonVersion) -> Html {
     html! {
         @if person.withheld.is_empty() { a href=(ui::person_path(person.person_id)) { (name(person)) } } @else { (name(person)) }
     }
 }
 
-pub(crate) fn status(page: &Page, person: &v1::PersonVersion) -> Markup {
+pub(crate) fn status(page: &Page, person: &v1::PersonVersion) -> Html {
     let status = person.life_status();
     if is_closed(person) && status != v1::LifeStatus::Voided {
         return html! { span.tag { (page.t("TIE_CLOSED_RECORD")) } };
@@ -120,11 +120,11 @@ pub(crate) fn status(page: &Page, person: &v1::PersonVersion) -> Markup {
 }
 
 /// Every recorded item.
-pub(crate) fn details(page: &Page, person: &v1::PersonVersion) -> Markup {
+pub(crate) fn details(page: &Page, person: &v1::PersonVersion) -> Html {
     recorded(rows_as(Naming::Both, page, person))
 }
 
-pub(crate) fn recorded(rows: Vec<Row>) -> Markup {
+pub(crate) fn recorded(rows: Vec<Row>) -> Html {
     ui::summary(rows.into_iter().filter(|(_, value)| !value.is_empty()))
 }
 
@@ -263,7 +263,7 @@ pub(crate) fn choice(page: &Page, info: &FieldInfo, word: &str) -> String {
     }
 }
 
-pub(crate) fn findings(page: &Page, findings: &[v1::Finding]) -> Markup {
+pub(crate) fn findings(page: &Page, findings: &[v1::Finding]) -> Html {
     html! {
         @if !findings.is_empty() {
             .notice.warn {
@@ -275,7 +275,7 @@ pub(crate) fn findings(page: &Page, findings: &[v1::Finding]) -> Markup {
 }
 
 /// Names the details that no source has stated.
-pub(crate) fn inferred(page: &Page, person: &v1::PersonVersion) -> Markup {
+pub(crate) fn inferred(page: &Page, person: &v1::PersonVersion) -> Html {
     let labels = person.inferred.iter();
     let labels = ui::join(
         ", ",
@@ -285,10 +285,18 @@ pub(crate) fn inferred(page: &Page, person: &v1::PersonVersion) -> Markup {
 }
 
 pub(crate) fn finding_text(page: &Page, finding: &v1::Finding) -> String {
+    // These name the death themselves.
+    let is_complete = [
+        FindingCode::DeathRecordedElsewhere,
+        FindingCode::DeathNotReviewed,
+    ]
+    .iter()
+    .any(|code| finding.code == code.label());
     let item = finding
         .field
         .split('.')
         .next()
+        .filter(|_| !is_complete)
         .and_then(|item| page.language.find(&format!("field.{item}")));
     ui::join(
         ": ",

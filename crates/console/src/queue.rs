@@ -3,7 +3,7 @@
 mod searches;
 
 use banyan_domain::fold;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{Page, ui};
 pub(crate) use searches::{Searches, query, remember, search};
@@ -14,7 +14,7 @@ pub(crate) const PAGE_SIZE: usize = 25;
 pub(crate) struct Queue<'a> {
     title: &'a str,
     heads: &'a [&'a str],
-    rows: Vec<Markup>,
+    rows: Vec<Html>,
     total: Option<(u64, bool)>,
     cursor: String,
     start: Option<String>,
@@ -24,7 +24,7 @@ pub(crate) struct Queue<'a> {
 
 impl<'a> Queue<'a> {
     /// `title` and `heads` are message keys. A row is the cells of one item.
-    pub(crate) fn new(title: &'a str, heads: &'a [&'a str], rows: Vec<Markup>) -> Self {
+    pub(crate) fn new(title: &'a str, heads: &'a [&'a str], rows: Vec<Html>) -> Self {
         Self {
             title,
             heads,
@@ -39,7 +39,7 @@ impl<'a> Queue<'a> {
         page: &Page,
         title: &'a str,
         heads: &'a [&'a str],
-        mut rows: Vec<(String, Markup)>,
+        mut rows: Vec<(String, Html)>,
     ) -> Self {
         let wanted = fold(&query(page));
         rows.retain(|(text, _)| fold(text).contains(&wanted));
@@ -78,7 +78,7 @@ impl<'a> Queue<'a> {
         Self { empty, ..self }
     }
 
-    pub(crate) fn render(&self, page: &Page) -> Markup {
+    pub(crate) fn render(&self, page: &Page) -> Html {
         let wanted = if self.searchable {
             query(page)
         } else {
@@ -136,7 +136,7 @@ pub(crate) fn tabs<'a>(
     page: &Page,
     label: &str,
     tabs: impl IntoIterator<Item = (&'a str, String, Option<String>, bool)>,
-) -> Markup {
+) -> Html {
     html! {
         nav.tabs.queues aria-label=(page.t(label)) {
             @for (text, path, count, is_current) in tabs {
@@ -160,8 +160,10 @@ pub(crate) fn parameter(page: &Page, name: &str) -> String {
 /// The first page of the current list, with some parameters replaced or, if empty, removed.
 pub(crate) fn address(page: &Page, changes: &[(&str, &str)]) -> String {
     let kept = parameters(page).filter(|(name, _)| {
-        !matches!(&**name, "cursor" | "lang" | "next" | "done" | "replied")
-            && changes.iter().all(|it| it.0 != name)
+        !matches!(
+            &**name,
+            "cursor" | "lang" | "next" | "done" | "replied" | "saved"
+        ) && changes.iter().all(|it| it.0 != name)
     });
     let query = form_urlencoded::Serializer::new(String::new())
         .extend_pairs(kept)

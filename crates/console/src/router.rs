@@ -15,8 +15,9 @@ use tokio::sync::Semaphore;
 use crate::drafts::{self, Views};
 use crate::group::{GROUPS, navigation};
 use crate::i18n::Language;
+use crate::page::Rendered;
 use crate::route::{get, post};
-use crate::{Page, failure, form, ui};
+use crate::{Failure, Page, failure, form, ui};
 
 static STYLE: LazyLock<String> = LazyLock::new(|| GROUPS.iter().map(|group| group.style).collect());
 static SCRIPT: LazyLock<String> =
@@ -112,12 +113,19 @@ async fn asset(Path(name): Path<String>) -> Response {
         .into_response()
 }
 
-/// Renders failures.
+/// Renders failures. A suspended officer gets the refusal instead of any page, because menus and
+/// empty forms make no call that would be refused.
 async fn finish(State(console): State<Console>, request: Request, next: Next) -> Response {
     let (head, body) = request.into_parts();
     let page = Page::new(&console, &head);
     let mut response = next.run(Request::from_parts(head, body)).await;
     if let Some(page) = page {
+        if response.status().is_success()
+            && response.extensions().get::<Rendered>().is_some()
+            && let Some(refusal) = page.service().account_refusal(page.actor())
+        {
+            response = Failure::from(refusal).into_response();
+        }
         response = failure::render(&page, response);
     }
     response

@@ -5,7 +5,7 @@ use banyan_domain::units::NamedPlace;
 use banyan_domain::{AreaCode, CalendarDate, Timestamp, UnitsOn};
 use banyan_wire::person::{date_to_wire, place_from_wire};
 use banyan_wire::v1;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 use crate::i18n::Language;
 use crate::places::Naming;
@@ -129,16 +129,21 @@ pub(crate) fn redirect(path: &str) -> Response {
     Redirect::to(path).into_response()
 }
 
-pub(crate) fn hidden(name: &str, value: &str) -> Markup {
+/// Confirms a save, on the page to which a form returns with `saved` in the query.
+pub(crate) fn saved(page: &crate::Page, input: &crate::Input) -> Html {
+    html! { @if input.checked("saved") { p.notice.good role="status" { (page.t("admin.saved")) } } }
+}
+
+pub(crate) fn hidden(name: &str, value: &str) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
-pub(crate) fn summary<'a>(rows: impl IntoIterator<Item = (&'a str, impl Render)>) -> Markup {
+pub(crate) fn summary<'a>(rows: impl IntoIterator<Item = (&'a str, impl ToHtml)>) -> Html {
     html! { dl.summary { @for (label, value) in rows { div { dt { (label) } dd { (value) } } } } }
 }
 
 /// Links to sibling pages, given as message keys and paths.
-pub(crate) fn page_tabs(page: &crate::Page, label: &str, tabs: &[(&str, &str)]) -> Markup {
+pub(crate) fn page_tabs(page: &crate::Page, label: &str, tabs: &[(&str, &str)]) -> Html {
     html! {
         nav.tabs aria-label=(page.t(label)) {
             @for (key, path) in tabs {
@@ -149,7 +154,7 @@ pub(crate) fn page_tabs(page: &crate::Page, label: &str, tabs: &[(&str, &str)]) 
 }
 
 /// A table. On a phone the script stacks its cells; without scripts it scrolls, also by keyboard.
-pub(crate) fn table(caption: &str, heads: &[&str], rows: Markup) -> Markup {
+pub(crate) fn table(caption: &str, heads: &[&str], rows: Html) -> Html {
     html! {
         .table role="group" aria-label=(caption) tabindex="0" {
             table {
@@ -159,6 +164,10 @@ pub(crate) fn table(caption: &str, heads: &[&str], rows: Markup) -> Markup {
             }
         }
     }
+}
+
+pub(crate) fn is_empty(html: &Html) -> bool {
+    html.clone().into_string().is_empty()
 }
 
 #[cfg(test)]

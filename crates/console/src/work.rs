@@ -3,14 +3,14 @@
 mod start;
 
 use axum::Router;
-use banyan_domain::Role;
+use banyan_domain::{CommandName, Role};
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use crate::counter::OFFICES;
+use crate::counter::{OFFICES, reversal};
 use crate::queue::{self, Queue, parameter};
 use crate::route::{get, post};
-use crate::{Failure, Group, Link, Page, person, ui};
+use crate::{Failure, Group, Link, Page, documents, person, ui};
 
 pub(crate) const GROUP: Group = Group {
     routes: || {
@@ -133,12 +133,7 @@ impl Work {
             .filter_map(|it| Some((it.person.as_ref()?, it)))
     }
 
-    pub(crate) fn list<'a>(
-        &self,
-        page: &Page,
-        heads: &'a [&'a str],
-        rows: Vec<Markup>,
-    ) -> Queue<'a> {
+    pub(crate) fn list<'a>(&self, page: &Page, heads: &'a [&'a str], rows: Vec<Html>) -> Queue<'a> {
         let list = Queue::new(self.queue.as_str_name(), heads, rows)
             .next_page(&self.found.cursor)
             .searchable();
@@ -149,7 +144,7 @@ impl Work {
     }
 
     /// Narrows the queues to a province, for the centre, and card queues to an office.
-    pub(crate) fn filters(&self, page: &Page) -> Markup {
+    pub(crate) fn filters(&self, page: &Page) -> Html {
         let (unit, office) = (parameter(page, "unit"), parameter(page, "by"));
         let units = page
             .service()
@@ -189,12 +184,25 @@ impl Work {
 }
 
 /// The cell that names a row's person.
-pub(crate) fn who(subject: &v1::PersonVersion) -> Markup {
+pub(crate) fn who(subject: &v1::PersonVersion) -> Html {
     html! { td { div { (person::link(subject)) br; small.muted { (person::number(subject)) " · " (person::birth_date(subject)) } } } }
 }
 
 pub(crate) const RECENT_HEADS: [&str; 3] = ["field.name", "start.entry", "start.time"];
 
-pub(crate) fn recent(page: &Page, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Markup {
-    html! { (who(subject)) td { (page.label("command", &item.command)) } td { (ui::time(item.time_ms)) } }
+pub(crate) fn recent(page: &Page, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Html {
+    // A record outside the officer's area has no page from which to print the extract again.
+    let command = CommandName::ALL
+        .iter()
+        .find(|name| name.label() == item.command);
+    let printed = command.filter(|_| !subject.withheld.is_empty());
+    html! {
+        (who(subject))
+        td.recent-entry {
+            (page.label("command", &item.command))
+            @if let Some(command) = printed { (documents::for_command(page, *command, subject.person_id)) }
+            (reversal::of_recent(page, subject, item))
+        }
+        td { (ui::time(item.time_ms)) }
+    }
 }

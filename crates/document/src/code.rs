@@ -16,7 +16,7 @@ use crate::words::{UNCONFIRMED, UNDER_REVIEW};
 use crate::{KeyError, KeySet, Kind, SLIP, SigningKey};
 
 /// More than a QR code holds, with room for line breaks.
-const TEXT_BYTES_MAX: usize = 4_096;
+pub const TEXT_BYTES_MAX: usize = 4_096;
 /// Keeps the printed modules at 0.4 mm or more.
 const PAYLOAD_BYTES_MAX: usize = 1_100;
 /// Shorter facts, such as numbers, dates and states, always stay in the code.

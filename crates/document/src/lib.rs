@@ -10,7 +10,8 @@ mod tests;
 pub mod words;
 
 pub use code::{
-    Claims, Invalid, Verified, bare_code, digest, is_legacy, slip_number, tracking_number,
+    Claims, Invalid, TEXT_BYTES_MAX, Verified, bare_code, digest, is_legacy, slip_number,
+    tracking_number,
 };
 pub use keys::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
 pub use kinds::{KINDS, Kind, SLIP, Subject};

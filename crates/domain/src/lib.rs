@@ -60,7 +60,7 @@ pub use engine::state::view::{Counters, Opening, View, ViewFault};
 pub use legacy::migrate;
 pub use mistakes::duplicate::{Duplicate, DuplicateStep, MergeObstacle};
 pub use mistakes::reversal::{
-    EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,
+    CorrectDocument, EntryRef, Reversal, RevertEvent, RevertRule, RevertStep, WithdrawReform,
 };
 pub use mistakes::void::{ImportId, VoidRecord, VoidRule, VoidStep};
 pub use person::fields::{

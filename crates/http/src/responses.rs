@@ -83,6 +83,27 @@ impl Sent {
     }
 }
 
+/// Whether the caller may start a job on a record.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Offer {
+    job: String,
+    /// `allowed`, `for_province`, `for_centre`, `unfit` or `refused`.
+    verdict: String,
+    /// The error that a refused job would get.
+    refusal: Option<Problem>,
+}
+
+impl Offer {
+    fn of(offer: &v1::Offer) -> Self {
+        let refusal = offer.refusal.clone().map(ErrorDetail::rejected);
+        Self {
+            job: offer.job.clone(),
+            verdict: word(offer.verdict().as_str_name(), "OFFER_VERDICT_"),
+            refusal: refusal.as_ref().map(Problem::of),
+        }
+    }
+}
+
 /// A message that has a JSON form. Every response in the operation table needs one.
 pub(crate) trait Json {
     type Shape;
@@ -157,6 +178,7 @@ shapes! {
     GetPersonResponse => OnePerson {
         person: Option<Person> = it.person.as_ref().map(Person::of),
         replaced: bool = it.replaced,
+        offers: Vec<Offer> = each(&it.offers, Offer::of),
         as_of: Option<AsOf> = it.as_of.as_ref().map(AsOf::of),
     }
     GetPersonsResponse => Persons {
@@ -245,6 +267,9 @@ shapes! {
         correction: Option<directory::Correction> = it.correction.map(directory::Correction::of),
         command: Option<String> = given(it.command),
         time: Option<String> = banyan_wire::json::timestamp(it.time_ms),
+        event: Option<u32> = Some(it.event).filter(|version| *version != 0),
+        version: Option<u32> = Some(it.version).filter(|version| *version != 0),
+        requested_event: Option<u32> = Some(it.requested_event).filter(|version| *version != 0),
         queued: Option<OutboxItem> = it.queued.as_ref().map(OutboxItem::of),
     }
     GetOutboxItemResponse => OneOutboxItem {

@@ -10,17 +10,18 @@ mod window;
 
 use std::collections::VecDeque;
 use std::io;
+use std::iter::Peekable;
 use std::num::NonZeroU64;
 use std::time::{Duration, Instant, SystemTime};
 
 use banyan_client::{CallError, Client, Submission, SubmitOptions, new_key};
 use banyan_domain::values::limits::KEY_WINDOW_MS;
 use banyan_domain::{IdempotencyKey, ImportId, Timestamp};
-use banyan_wire::v1;
+use banyan_wire::{household_of_row, v1};
 use futures::future::{BoxFuture, FutureExt as _, TryFutureExt as _, ready};
 use tokio::task::JoinHandle;
 
-use crate::forms;
+use crate::{extends_batch, forms};
 
 pub use loader::{Loader, LoaderError, Loading};
 pub use reject::Reject;
@@ -118,6 +119,8 @@ pub struct Progress {
     pub ambiguous: u64,
     /// Of the ambiguous rows, the new ones that may be of a person anywhere in the country.
     pub queried: u64,
+    /// Rows that wait for the centre. They are neither imported nor rejected.
+    pub referred: u64,
     /// The last settled row's line.
     pub line: u64,
     /// Everything up to this byte of the file is settled.
@@ -127,7 +130,7 @@ pub struct Progress {
 /// How to import.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Rows in one call, 1 to 1000.
+    /// Rows in one call, 1 to 1000. A call also takes the rest of its last household.
     pub batch_rows: usize,
     /// The most calls in flight. Fewer are sent while the registry answers slowly.
     pub in_flight: usize,
@@ -261,7 +264,7 @@ pub async fn run(
         return Err(ImportError::NoTaker);
     }
     let start = Instant::now();
-    let mut rows = rows;
+    let mut rows = rows.peekable();
     let mut progress = Progress::default();
     let mut sample = Sample {
         every: options.sample_every,
@@ -302,13 +305,23 @@ pub async fn run(
 }
 
 fn gather(
-    rows: &mut impl Iterator<Item = io::Result<Row>>,
+    rows: &mut Peekable<impl Iterator<Item = io::Result<Row>>>,
     count: usize,
     line: u64,
 ) -> Result<Vec<Row>, ImportError> {
     let mut batch = Vec::with_capacity(count);
-    for row in rows.take(count) {
+    for row in rows.by_ref().take(count) {
         batch.push(row.map_err(|source| ImportError::Read { line, source })?);
+    }
+    let has_households =
+        (batch.iter().flat_map(|it| &it.content)).any(|it| household_of_row(it).is_some());
+    while has_households && (count..BATCH_ROWS_MAX).contains(&batch.len()) {
+        let extra = batch.len() - count;
+        let follows = |row: &Row| extends_batch(row.content.as_ref().ok(), extra);
+        match rows.next_if(|it| it.as_ref().is_ok_and(follows)) {
+            Some(Ok(row)) => batch.push(row),
+            _ => break,
+        }
     }
     Ok(batch)
 }

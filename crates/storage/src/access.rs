@@ -45,6 +45,9 @@ pub enum ChainError {
     /// Two copies have different records before this one.
     #[error("two copies of access chain {0} differ before record {1}")]
     Fork(ChainId, u64),
+    /// A file of the store fails its checksum, so reading it again will not help.
+    #[error("{0}")]
+    Corrupt(String),
     /// A store failed.
     #[error("{0}")]
     Store(String),
@@ -59,7 +62,11 @@ impl ChainError {
 
 impl From<rocksdb::Error> for ChainError {
     fn from(error: rocksdb::Error) -> Self {
-        Self::store(DatabaseError::from(error))
+        let cause = DatabaseError::from(&error);
+        match error.kind() {
+            rocksdb::ErrorKind::Corruption => Self::Corrupt(cause.to_string()),
+            _ => Self::store(cause),
+        }
     }
 }
 

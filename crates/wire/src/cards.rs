@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::cards::{
     Approval, BiometricFinding, Capture, CaptureRef, Card, CardCause, CardEvent, CardGround,
-    CardId, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard, MissingReason,
-    ReviewDecision, SignerId,
+    CardId, CardObjection, CardState, Checks, FindingKind, Hash, ImagePosition, MadeCard,
+    MissingReason, ReviewDecision, SignerId,
 };
 use banyan_domain::values::{Fault, FaultReason, reasons};
 use banyan_domain::{
@@ -160,6 +160,7 @@ pub fn card_to_wire(card: &Card) -> v1::Card {
         imported: card.imported,
         signer: card.signer.map(|it| it.to_string()).unwrap_or_default(),
         specimen: card.specimen,
+        objection: card.objection.map_or(0, CardObjection::code),
         serial: card.serial().unwrap_or_default().get(),
         ..Default::default()
     }
@@ -202,6 +203,7 @@ pub(crate) fn read_card(card: &v1::Card, checks: Checks) -> Result<Card, Vec<Fau
             has_dated_places: false,
             signer: gather.optional("signer", &card.signer, SignerId::parse),
             specimen: card.specimen,
+            objection: gather.maybe_code("objection", card.objection, CardObjection::from_code),
         })
     };
     let card = read();

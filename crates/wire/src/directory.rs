@@ -35,9 +35,11 @@ pub(crate) fn read_change(change: &v1::ChangeDirectory) -> Result<Command, Fault
     let entry = gather.required("entry", change.entry.as_ref(), read_entry);
     let terms = change.entry.as_ref().filter(|it| it.terms.is_some());
     let terms = gather.maybe("entry.terms", terms, read_terms);
+    let reason = gather.optional("reason", &change.reason, Reason::new);
     let change = Box::new(DirectoryChange {
         entry: gather.finish(entry)?,
         expected_version: VersionNumber(change.expected_version),
+        reason,
     });
     Ok(match terms {
         Some(terms) => Command::DirectoryWithTerms(change, Box::new(terms)),
@@ -252,6 +254,8 @@ pub fn version_to_wire(version: &EntryVersion) -> v1::DirectoryVersion {
         version: version.version.get(),
         provenance: Some(provenance_to_wire(&version.provenance)),
         waiting: Vec::new(),
+        organisation_suspended: false,
+        name_unseen: false,
     }
 }
 
@@ -262,6 +266,7 @@ pub(crate) fn change_to_kind(change: &DirectoryChange, terms: Option<&Terms>) ->
             ..entry_to_wire(&change.entry)
         }),
         expected_version: change.expected_version.get(),
+        reason: change.reason.as_ref().map_or("", Reason::as_str).into(),
     }))
 }
 

@@ -20,6 +20,13 @@ pub fn word(name: &str) -> String {
         .to_lowercase()
 }
 
+/// Whether the survival goal rules out this stop after this loss.
+#[must_use]
+pub fn is_promised(loss: &Loss, stop: &Stop) -> bool {
+    use ClusterService::{Replication, Restart};
+    loss.covered && !stop.by_design && !matches!(stop.service(), Replication | Restart)
+}
+
 /// What a stop concerns, as a noun.
 #[must_use]
 pub fn subject(stop: &Stop) -> String {
@@ -38,7 +45,7 @@ pub fn effect(stop: &Stop) -> String {
     let verb = match stop.certainty() {
         Certainty::Certain => "stops",
         Certainty::Possible => "may stop",
-        Certainty::Unknown | Certainty::Unspecified => "has an unknown effect on",
+        Certainty::Unknown | Certainty::Unspecified => "could not be checked for its effect on",
     };
     format!("{verb} {}: {}", subject(stop), stop.cause)
 }

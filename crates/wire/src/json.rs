@@ -206,6 +206,16 @@ struct Document {
     issued: Option<String>,
 }
 
+impl Document {
+    fn of(document: &v1::SourceDocument) -> Self {
+        Self {
+            kind: word(document.kind().as_str_name(), "DOCUMENT_KIND_"),
+            number: document.number.clone(),
+            issued: document.issued.as_ref().map(date),
+        }
+    }
+}
+
 impl Person {
     pub fn of(person: &v1::PersonVersion) -> Self {
         Self {
@@ -289,11 +299,7 @@ impl Provenance {
             role: provenance.role.clone(),
             office: provenance.office.clone(),
             legal_basis: word(provenance.legal_basis().as_str_name(), "LEGAL_BASIS_"),
-            document: provenance.document.as_ref().map(|document| Document {
-                kind: word(document.kind().as_str_name(), "DOCUMENT_KIND_"),
-                number: document.number.clone(),
-                issued: document.issued.as_ref().map(date),
-            }),
+            document: provenance.document.as_ref().map(Document::of),
             command: provenance.command.clone(),
             reason: provenance.reason.clone(),
             authentication: provenance.authentication.clone(),

@@ -44,6 +44,7 @@ pub mod outbox;
 pub mod outcome;
 pub mod person;
 pub mod record;
+pub mod referrals;
 pub mod relation;
 pub mod succession;
 pub mod text;
@@ -58,6 +59,6 @@ pub use generated::FILE_DESCRIPTOR_SET;
 pub use generated::banyan::internal::v1 as internal_v1;
 pub use generated::banyan::v1;
 pub use lists::{
-    change_refused, doubt_to_wire, field_names, household_refused, report_to_wire, row_of,
-    stages_of, terms_from_wire, update_refused,
+    change_refused, doubt_to_wire, field_names, household_of_row, household_refused,
+    referral_declined, report_to_wire, row_of, stages_of, terms_from_wire, update_refused,
 };

@@ -20,6 +20,17 @@ pub fn row_of(command: &v1::Command) -> Option<&v1::ListRow> {
     }
 }
 
+/// The household on a row that may register its person.
+#[must_use]
+pub fn household_of_row(command: &v1::Command) -> Option<&v1::Household> {
+    match &command.kind {
+        Some(Kind::RegisterPerson(form)) if form.row.iter().any(|it| !it.update) => {
+            form.data.as_ref()?.household.as_ref()
+        }
+        _ => None,
+    }
+}
+
 /// Reads names of fields, in their order and without repeats.
 pub(crate) fn read_fields(gather: &mut Gather, path: &str, names: &[String]) -> Vec<PersonField> {
     let fields: Result<BTreeSet<_>, FaultReason> =
@@ -155,6 +166,15 @@ pub fn update_refused() -> v1::Rejected {
     let message = "is not registered: import the row without --update";
     let cause = Cause::new("row.unknown", &[]);
     rejected((Code::PersonNotFound, "pin"), cause, message.to_owned())
+}
+
+/// Refuses a row that the centre has declined with the same values.
+#[must_use]
+pub fn referral_declined() -> v1::Rejected {
+    let message = "was declined by the centre: read why with `banyan import --referrals`, and \
+                   correct the row";
+    let cause = Cause::new("row.declined", &[]);
+    rejected((Code::RowNeedsDecision, ""), cause, message.to_owned())
 }
 
 /// Refuses a row of an update because of another row of its household.

@@ -179,6 +179,11 @@ pub(crate) fn to_stored(request: &Move) -> StoredMove {
         request: Some(move_to_wire(request)),
         household: request.joins.map_or(0, |(household, _)| household.get()),
         head: request.joins.map_or(0, |(_, head)| head.get()),
+        left: request
+            .left
+            .iter()
+            .filter_map(|it| place_to_wire(&it.place()))
+            .collect(),
     }
 }
 
@@ -187,6 +192,10 @@ pub(crate) fn from_stored(stored: StoredMove) -> Result<Move, Faults> {
     let place = read_place_or_none(&mut gather, "place", it.place.as_ref());
     let reason = gather.optional("reason", &it.reason, Reason::new);
     let state = gather.code("state", it.state, MoveState::from_code);
+    let left = Vec::from_iter(stored.left.iter().map(|home| {
+        let home = read_place_or_none(&mut gather, "left", Some(home));
+        Locality::of(&home, &home)
+    }));
     Ok(Move {
         number: it.number,
         state: gather.finish(state)?,
@@ -198,6 +207,7 @@ pub(crate) fn from_stored(stored: StoredMove) -> Result<Move, Faults> {
         requested: read_stamp(&it.requested.unwrap_or_default())?,
         closed: it.closed.as_ref().map(read_stamp).transpose()?,
         reason,
+        left,
     })
 }
 

@@ -194,8 +194,8 @@ macro_rules! operations {
                     "/biometrics/reviews", unary, pin, "cards", any;
                 /// Compares live fingers with a produced card's capture and records the result.
                 VerifyCardHolder(VerifyCardHolderRequest) -> VerifyCardHolderResponse
-                    = verify_card_holder in cards::biometrics::holder: OFFICES, Writes, leader, audited,
-                    "/cards/verify-holder", unary, other, nothing, current;
+                    = verify_card_holder in cards::biometrics::holder: OFFICES, Writes, leader, personal,
+                    "/cards/verify-holder", unary, other, varies, current;
                 /// Reports the state of the matcher and the number of files that wait.
                 GetMatchingStatus(GetMatchingStatusRequest) -> GetMatchingStatusResponse
                     = get_matching_status in cards::biometrics::status: MATCHING_STATUS, Reads, leader, public,

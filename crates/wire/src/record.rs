@@ -44,7 +44,7 @@ use crate::internal_v1::{
     StoredVersion,
 };
 use crate::person::{
-    date_to_wire, death_to_wire, finding_to_wire, link_to_wire, officer_to_wire,
+    date_to_wire, death_to_wire, document_to_wire, finding_to_wire, link_to_wire, officer_to_wire,
     person_data_to_wire, pin_to_wire, provenance_to_wire, read_date, read_death, read_document,
     read_person_data, residence_to_wire, revision, role_to_wire,
 };
@@ -387,6 +387,7 @@ pub fn encode_audit(audit: &AuditRecord) -> Vec<u8> {
         idempotency_key: Bytes::copy_from_slice(audit.key.as_bytes()),
         time_ms: audit.time.get(),
         term: audit.position.term,
+        document: audit.document.as_ref().map(document_to_wire),
     }
     .encode_to_vec()
 }
@@ -405,6 +406,7 @@ fn read_audit(index: u64, ordinal: u32, stored: &StoredAudit) -> Result<AuditRec
     let mut gather = Gather::default();
     let actor = gather.required("actor", stored.actor.as_ref(), read_actor);
     let office = gather.value("office", Office::new(&stored.office));
+    let document = gather.maybe("document", stored.document.as_ref(), read_document);
     let command = read_label(
         &mut gather,
         "command",
@@ -434,6 +436,7 @@ fn read_audit(index: u64, ordinal: u32, stored: &StoredAudit) -> Result<AuditRec
             ordinal,
             actor: actor?,
             office: office?,
+            document,
             command: command?,
             decision,
             person: (stored.person_id != 0).then_some(PersonId(stored.person_id)),

@@ -38,6 +38,7 @@ impl Client {
                 Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
                     entry,
                     expected_version: 0,
+                    ..Default::default()
                 })),
             )
             .await?;

@@ -43,6 +43,7 @@ impl Client {
             let change = Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
                 entry: Some(entry),
                 expected_version: version,
+                ..Default::default()
             }));
             version = self
                 .file(LegalBasis::LocalGovernment, change)

@@ -120,6 +120,7 @@ impl Restrictions {
                 let change = Box::new(DirectoryChange {
                     entry,
                     expected_version,
+                    reason: None,
                 });
                 commands.push(match terms {
                     Some(terms) => (line, Command::DirectoryWithTerms(change, Box::new(terms))),

@@ -100,6 +100,18 @@ fn random_scans_round_trip_and_a_damaged_mrz_never_names_another_card() {
 }
 
 #[test]
+fn an_mrz_belongs_only_to_the_data_that_it_was_printed_for() {
+    let package = Fixture::new().produce(&person()).unwrap();
+    let mrz = text(&package, "mrz.txt");
+    assert!(scan::is_mrz_of(&mrz.to_lowercase(), &person()));
+    let other = CardData {
+        given_names: "Khác".into(),
+        ..person()
+    };
+    assert!(!scan::is_mrz_of(mrz, &other));
+}
+
+#[test]
 fn serial_is_optional_but_never_partial() {
     let qr = "001090123456||Lê Văn Mẫu|01011990|Nam|Xã Ví Dụ|01012022";
     let mrz = "IDVNM0901234562001090123456<<3 9001011M3001019VNM<<<<<<<<<<<4 \

@@ -37,6 +37,7 @@ pub(super) async fn deliver(global: &Global, arguments: &Deliver) -> Result<Exit
             pin: step.pin,
             serial: step.serial,
             office: command.office.clone(),
+            document: command.document.clone().unwrap_or_default().number,
             reason: if arguments.no_fingers {
                 step.reason
             } else {

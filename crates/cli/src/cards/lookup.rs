@@ -65,11 +65,22 @@ pub(crate) struct Verify {
     read: Read,
 }
 
+/// What a scan says besides the card's numbers.
+#[derive(Default)]
+struct Scanned {
+    holder: Option<scan::Holder>,
+    mrz: String,
+}
+
 impl Status {
-    /// Returns the PIN, the serial and the QR details. Any of them may be unset.
-    fn identify(&self, checks_card: bool) -> Result<(String, u64, Option<scan::Holder>), Failure> {
+    /// Returns the PIN, the serial and the scanned details. Any of them may be unset.
+    fn identify(&self, checks_card: bool) -> Result<(String, u64, Scanned), Failure> {
         let Some(mut text) = self.text.clone() else {
-            return Ok((String::new(), self.serial.unwrap_or_default(), None));
+            return Ok((
+                String::new(),
+                self.serial.unwrap_or_default(),
+                Scanned::default(),
+            ));
         };
         let invalid = |rule: &str| input::wrong_pin("PIN_OR_SCAN", rule);
         if text == "-" {
@@ -85,7 +96,7 @@ impl Status {
             return Ok((
                 input::pin_from(text, "PIN_OR_SCAN", io::empty())?,
                 self.serial.unwrap_or_default(),
-                None,
+                Scanned::default(),
             ));
         }
         let scan = scan::parse(text);
@@ -100,7 +111,13 @@ impl Status {
             (None, None) if checks_card && scan.holder.is_none() => Err(invalid(
                 "is an MRZ without a serial, which does not identify a card; scan the QR code",
             )),
-            (scanned, typed) => Ok((scan.pin, scanned.or(typed).unwrap_or_default(), scan.holder)),
+            (scanned, typed) => {
+                let details = Scanned {
+                    mrz: if scan.holder.is_none() { text } else { "" }.to_owned(),
+                    holder: scan.holder,
+                };
+                Ok((scan.pin, scanned.or(typed).unwrap_or_default(), details))
+            }
         }
     }
 }
@@ -235,6 +252,7 @@ fn describe(file: &v1::Card) -> String {
         ),
         ("state", Some(flagged_state(&card))),
         ("cause", card.cause),
+        ("objection", card.objection),
         ("PIN", Some(card.pin)),
         ("serial", card.serial.map(|serial| serial.to_string())),
         ("signer", card.signer),
@@ -289,8 +307,9 @@ async fn read_status(
     read: &Read,
     pin: String,
     serial: u64,
-    holder: Option<&scan::Holder>,
+    scanned: &Scanned,
 ) -> Result<v1::GetCardStatusResponse, Failure> {
+    let holder = scanned.holder.as_ref();
     let issued = holder.map(|it| v1::Date {
         year: it.issued.year().unsigned_abs(),
         month: u8::from(it.issued.month()).into(),
@@ -309,6 +328,8 @@ async fn read_status(
         serial,
         issued,
         full_name: holder.map(|it| it.name.clone()).unwrap_or_default(),
+        residence: holder.map(|it| it.residence.clone()).unwrap_or_default(),
+        mrz: scanned.mrz.clone(),
         birth_date,
         sex: match holder.and_then(|it| it.sex) {
             Some(banyan_card::Sex::Male) => v1::Sex::Male.into(),
@@ -341,8 +362,7 @@ fn render(status: &v1::GetCardStatusResponse) -> (cards::Status, String, Exit) {
             Exit::Rejected,
         ),
         _ if status.holder_differs => (
-            "The card is NOT valid: the scanned name, birth date, sex or issue date is wrong."
-                .to_owned(),
+            "The card is NOT valid: the scanned name, sex, address or a date is wrong.".to_owned(),
             Exit::Rejected,
         ),
         CardValidity::NotValid => (format!("Card {serial} is NOT valid."), Exit::Rejected),
@@ -370,19 +390,23 @@ fn render(status: &v1::GetCardStatusResponse) -> (cards::Status, String, Exit) {
 }
 
 pub(super) async fn status(global: &Global, arguments: &Status) -> Result<Exit, Failure> {
-    let (pin, serial, holder) = arguments.identify(true)?;
-    let status = read_status(global, &arguments.read, pin, serial, holder.as_ref()).await?;
+    let (pin, serial, scanned) = arguments.identify(true)?;
+    let status = read_status(global, &arguments.read, pin, serial, &scanned).await?;
     if status.scan_garbled {
         return Err(garbled());
     }
-    if serial == 0 && holder.is_some() && status.issued.is_none() {
+    if serial == 0 && scanned.holder.is_some() && status.issued.is_none() {
         return Err(Failure::usage(
             "this node's release cannot check a card that has no serial",
         ));
     }
     let (shape, mut text, exit) = render(&status);
-    if holder.is_some() && status.validity() == CardValidity::Valid && !status.holder_matches {
+    let is_scan = scanned.holder.is_some() || !scanned.mrz.is_empty();
+    if is_scan && status.validity() == CardValidity::Valid && !status.holder_matches {
         text.push_str("\nWARNING: the scanned name or birth date could not be compared.");
+    }
+    if status.residence_unconfirmed {
+        text.push_str("\nWARNING: the scanned address could not be confirmed.");
     }
     global.output().answer(&shape, || text);
     Ok(exit)
@@ -417,8 +441,8 @@ pub(super) async fn verify(global: &Global, arguments: &Verify) -> Result<Exit, 
             Exit::Done,
         )
     } else {
-        let status =
-            read_status(global, &arguments.read, package.pin, package.serial, None).await?;
+        let (read, scanned) = (&arguments.read, Scanned::default());
+        let status = read_status(global, read, package.pin, package.serial, &scanned).await?;
         // The registry cannot recognise a specimen that was leased below feature level 5.
         if package.specimen
             && !status.specimen

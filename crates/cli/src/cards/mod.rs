@@ -27,13 +27,13 @@ pub(crate) enum Command {
     /// Confirm that the file is complete and correct
     Check(steps::Step),
     /// Return the file to its office for correction; needs --reason
-    Return(steps::Step),
+    Return(steps::Refusal),
     /// Withdraw the application
     Withdraw(steps::Step),
     /// Approve a checked application (centre; not the capturing officer)
     Approve(steps::Step),
     /// Reject the application (centre); needs --reason
-    Reject(steps::Step),
+    Reject(steps::Refusal),
     /// Write a signed package for each approved file (centre)
     Produce(production::Produce),
     /// Record a misprinted card and queue it again; needs --serial and --reason
@@ -85,10 +85,14 @@ pub(crate) enum Command {
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let (arguments, step) = match &command {
         Command::Check(step) => (step, CardStep::Check),
-        Command::Return(step) => (step, CardStep::Return),
+        Command::Return(arguments) => {
+            return steps::refuse(global, arguments, CardStep::Return).await;
+        }
         Command::Withdraw(step) => (step, CardStep::Withdraw),
         Command::Approve(step) => (step, CardStep::Approve),
-        Command::Reject(step) => (step, CardStep::Reject),
+        Command::Reject(arguments) => {
+            return steps::refuse(global, arguments, CardStep::Reject).await;
+        }
         Command::Spoil(step) => (step, CardStep::Spoil),
         Command::ReportLost(step) => (step, CardStep::ReportLost),
         Command::Hold(step) => (step, CardStep::Hold),

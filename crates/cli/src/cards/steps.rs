@@ -1,6 +1,6 @@
 //! Card commands that only submit a step or a setting.
 
-use banyan_domain::cards::{CHIP_BYTES, CardGround};
+use banyan_domain::cards::{CHIP_BYTES, CardGround, CardObjection};
 use banyan_issuance::requests::{self, CARD_FILE};
 use banyan_wire::v1::{self, CardStep, DocumentKind, LegalBasis, command::Kind};
 use clap::{Args, value_parser};
@@ -87,6 +87,16 @@ impl Step {
             ..requests::step(&input::pin(&self.entry.pin)?, step)
         })
     }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Refusal {
+    /// What is wrong, as the applicant is told; they do not see --reason
+    #[arg(long, value_name = "KIND", ignore_case = true)]
+    #[arg(value_parser = one_of(CardObjection::ALL, CardObjection::label))]
+    objection: Option<CardObjection>,
+    #[command(flatten)]
+    step: Step,
 }
 
 #[derive(Debug, Args)]
@@ -179,6 +189,19 @@ pub(super) async fn take(
 ) -> Result<Exit, Failure> {
     let entry = &arguments.entry;
     let step = arguments.read(step)?;
+    write::submit(global, &entry.write, entry.command(step)?).await
+}
+
+pub(super) async fn refuse(
+    global: &Global,
+    arguments: &Refusal,
+    step: CardStep,
+) -> Result<Exit, Failure> {
+    let entry = &arguments.step.entry;
+    let step = v1::CardCommand {
+        objection: arguments.objection.map_or(0, CardObjection::code),
+        ..arguments.step.read(step)?
+    };
     write::submit(global, &entry.write, entry.command(step)?).await
 }
 

@@ -60,7 +60,7 @@ pub(crate) struct Items {
     #[arg(long, value_name = "CODE", group = GROUP)]
     office: Option<String>,
     /// Number of the birth certificate
-    #[arg(long, value_name = "NUMBER", group = GROUP)]
+    #[arg(long, visible_alias = "document", value_name = "NUMBER", group = GROUP)]
     certificate: Option<String>,
     /// Issue date of the certificate
     #[arg(long, value_name = "DATE", group = GROUP)]
@@ -113,9 +113,11 @@ impl<'de> Visitor<'de> for Items {
         while let Some(key) = members.next_key::<String>()? {
             let entry = entries.iter().find(|entry| name(entry) == key);
             match (key.as_str(), entry) {
-                _ if !seen.insert(key.clone()) => return Err(A::Error::custom("duplicate field")),
+                _ if !seen.insert(key.replace("document", "certificate")) => {
+                    return Err(A::Error::custom("duplicate field"));
+                }
                 ("office", _) => self.office = members.next_value()?,
-                ("certificate", _) => self.certificate = members.next_value()?,
+                ("certificate" | "document", _) => self.certificate = members.next_value()?,
                 ("issued", _) => self.issued = members.next_value()?,
                 (_, Some(&entry)) => {
                     let text = match entry.field.info().kind {
@@ -304,6 +306,17 @@ mod tests {
                 .filter(|fault| fault.field.replace('-', "_").contains(wanted))
                 .count();
             assert_eq!(count, 1, "{wanted}: {:?}", failure.faults);
+        }
+    }
+
+    #[test]
+    fn the_certificate_has_the_flag_that_other_documents_have() {
+        for flag in ["--document", "--certificate"] {
+            let command = Items::augment_args(clap::Command::new("birth"));
+            let matches = command
+                .try_get_matches_from(["birth", flag, "KS-1"])
+                .unwrap();
+            assert_eq!(matches.get_one::<String>("certificate").unwrap(), "KS-1");
         }
     }
 }

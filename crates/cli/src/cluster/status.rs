@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banyan_operator::cluster::access;
 use banyan_wire::conditions::severity_of;
-use banyan_wire::forecast::{effect, evidence_json, forecast_json, word};
+use banyan_wire::forecast::{effect, evidence_json, forecast_json, is_promised, word};
 use banyan_wire::v1;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -125,11 +125,16 @@ pub(super) fn unanswered_members<'a>(
 pub(super) fn forecast_lines(forecast: &v1::Forecast) -> Vec<String> {
     let (mut lines, mut harmless) = (Vec::new(), Vec::new());
     for loss in &forecast.losses {
-        let stops = loss.stops.iter().take(STOPS_LISTED_MAX);
-        lines.extend(stops.map(|stop| format!("losing {} {}", loss.lost, effect(stop))));
-        match loss.stops.len() {
-            0 => harmless.push(loss.lost.as_str()),
-            1..=STOPS_LISTED_MAX => {}
+        // What is neither checked nor part of the goal would seem to contradict the verdict.
+        let stops =
+            Vec::from_iter(loss.stops.iter().filter(|stop| {
+                stop.certainty() != v1::Certainty::Unknown || is_promised(loss, stop)
+            }));
+        let listed = stops.iter().take(STOPS_LISTED_MAX);
+        lines.extend(listed.map(|stop| format!("losing {} {}", loss.lost, effect(stop))));
+        match stops.len() {
+            0 if loss.stops.is_empty() => harmless.push(loss.lost.as_str()),
+            0..=STOPS_LISTED_MAX => {}
             all => lines.push(format!(
                 "losing {} has {} more effects; see --json",
                 loss.lost,
@@ -143,8 +148,8 @@ pub(super) fn forecast_lines(forecast: &v1::Forecast) -> Vec<String> {
         .all(|it| it.service() != v1::ClusterService::Writes);
     if !harmless.is_empty() && writes_work {
         lines.push(format!(
-            "losing {} stops nothing elsewhere",
-            harmless.join(" or ")
+            "the rest of the cluster keeps working if any one of these is lost: {}",
+            harmless.join(", ")
         ));
     }
     lines
@@ -472,5 +477,27 @@ mod tests {
         assert_eq!(told(false), asked);
         let not_asked = is("central-4", Some("voter"), false);
         assert_eq!(told(true), [asked, vec![not_asked]].concat());
+    }
+
+    #[test]
+    fn an_unchecked_effect_is_listed_only_if_it_decides_the_verdict() {
+        let lines = |service: v1::ClusterService| {
+            let stop = v1::Stop {
+                service: service.into(),
+                certainty: v1::Certainty::Unknown.into(),
+                ..Default::default()
+            };
+            let loss = v1::Loss {
+                lost: "central".to_owned(),
+                covered: true,
+                stops: vec![stop],
+            };
+            forecast_lines(&v1::Forecast {
+                losses: vec![loss],
+                ..Default::default()
+            })
+        };
+        assert!(lines(v1::ClusterService::Replication).is_empty());
+        assert!(lines(v1::ClusterService::Writes)[0].contains("could not be checked"));
     }
 }

@@ -7,6 +7,7 @@ mod dry_run;
 mod ledger;
 pub(crate) mod list;
 mod misissued;
+pub(crate) mod referrals;
 mod rejects;
 mod rows;
 pub(crate) mod undo;
@@ -53,7 +54,7 @@ pub(crate) struct Import {
         value_name = "FILE",
         default_value = "-",
         hide_default_value = true,
-        required_unless_present_any = ["undo", "list"]
+        required_unless_present_any = ["undo", "list", "referrals", "confirm_referral", "decline_referral", "withdraw_referral"]
     )]
     file: PathBuf,
     /// File format [default: inferred from the file name, otherwise csv]
@@ -144,7 +145,10 @@ pub(crate) struct Import {
     undo: Option<ImportId>,
     #[command(flatten)]
     step: Step,
-    /// With --update or --undo, the reason to store in each record's history
+    #[command(flatten)]
+    referral: referrals::Flags,
+    /// With --update or --undo, the reason to store in each record's history; with
+    /// --decline-referral, the reason to tell the office
     #[arg(long, value_name = "WORDS")]
     reason: Option<String>,
 }
@@ -301,6 +305,9 @@ impl Source {
 pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failure> {
     if import.list {
         return list::run(global).await;
+    }
+    if import.referral.is_given() {
+        return referrals::run(global, import).await;
     }
     if let Some(id) = import.undo {
         return undo::run(global, import, id).await;
@@ -580,7 +587,7 @@ fn report(
             shape.per_second
         );
         if state.classes.new != shape.imported
-            || state.classes.changed + state.classes.ambiguous > 0
+            || state.classes.changed + state.classes.ambiguous + state.classes.referred > 0
         {
             text.push_str(&format!("\n{}", state.classes));
         }
@@ -591,6 +598,9 @@ fn report(
         }
         if let Some(path) = &shape.corrections_file {
             text.push_str(&format!("\nrefused rows to correct and import: {path}"));
+        }
+        if state.classes.referred > 0 {
+            text.push_str("\nto see what the centre decides: banyan import --referrals");
         }
         if state.classes.new > 0 {
             text.push_str(&format!(

@@ -47,6 +47,8 @@ pub(crate) enum Command {
     Void(crate::mistakes::void::Void),
     /// Take back an event that was entered in error, or correct its date
     Revert(crate::mistakes::revert::Revert),
+    /// Correct the number of an entry's source document to that of --document
+    CorrectDocument(crate::mistakes::document::CorrectDocument),
     /// List all persons, or filter by PIN province, administrative unit or household
     Scan(Scan),
     /// Write residents to a workbook, a CSV file or a QCVN 109 XML file
@@ -179,6 +181,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Export(export) => Box::pin(export::run(global, export)).await,
         Command::Void(void) => crate::mistakes::void::run(global, void).await,
         Command::Revert(revert) => revert.run(global).await,
+        Command::CorrectDocument(correct) => correct.run(global).await,
         Command::Scan(arguments) => scan(global, arguments).await,
     }
 }
@@ -211,6 +214,7 @@ async fn get(global: &Global, arguments: Get) -> Result<Exit, Failure> {
         true_on,
         place_dates: !global.output().json,
         inferred: true,
+        offers: false,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let read = match &session.node {

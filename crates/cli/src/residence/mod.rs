@@ -113,6 +113,7 @@ async fn get(global: &Global, get: Get) -> Result<Exit, Failure> {
         purpose: get.read.here.purpose,
         known_at_ms,
         true_on,
+        lapsed_stay: false,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let endpoint = session.node.as_deref();

@@ -38,7 +38,7 @@ pub(crate) enum Command {
         /// Which requests
         #[arg(value_enum, default_value = "to-confirm")]
         list: List,
-        /// How many days `answered` goes back, at most 90
+        /// How many days `answered` and `departed` go back, at most 90
         #[arg(long, value_name = "NUMBER", default_value_t = 30)]
         days: u32,
         #[command(flatten)]
@@ -62,6 +62,7 @@ pub(crate) enum List {
     ToConfirm = v1::MoveList::ToConfirm as isize,
     Waiting = v1::MoveList::Waiting as isize,
     Answered = v1::MoveList::Answered as isize,
+    Departed = v1::MoveList::Departed as isize,
 }
 
 #[derive(Debug, Args)]

@@ -39,6 +39,9 @@ pub(crate) enum Common {
 pub(crate) struct Target {
     /// Name of the entry; for an officer, the principal
     id: String,
+    /// Reason for the change, kept in the entry's history
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
     #[command(flatten)]
     filing: Filing,
 }
@@ -167,6 +170,7 @@ impl Target {
         let kind = Kind::ChangeDirectory(Box::new(v1::ChangeDirectory {
             entry: Some(entry),
             expected_version: base.version,
+            reason: self.reason.clone().unwrap_or_default(),
         }));
         let mut faults = Faults::default();
         let command = self.filing.paper.carries(RESOLUTION, kind, &mut faults);
@@ -245,11 +249,20 @@ fn listing(all: &v1::ListDirectoryResponse) -> String {
             );
         }
         approval += &waiting_lines(&version.waiting);
+        if version.organisation_suspended {
+            approval += "\nSUSPENDED with its organisation";
+        }
+        if version.name_unseen {
+            approval += "\nno command under this name yet: it must match the certificate exactly";
+        }
         let (entry, source) = (
             version.entry.unwrap_or_default(),
             version.provenance.unwrap_or_default(),
         );
-        let changed = format!("{}\n{}", moment::local(source.time_ms), source.principal);
+        let mut changed = format!("{}\n{}", moment::local(source.time_ms), source.principal);
+        if !source.reason.is_empty() {
+            changed += &format!("\nreason: {}", source.reason);
+        }
         rows.add_row([
             &entry.id,
             &version.version.to_string(),

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::shell::exit::Exit;
+use crate::shell::flags;
 use crate::shell::next::{self, Typed};
 use crate::shell::output::{Output, note};
 
@@ -207,6 +208,14 @@ impl Failure {
         self
     }
 
+    /// The same for a person: faults name the arguments of `command`, not fields of the request.
+    pub(crate) fn naming_flags(mut self, command: &clap::Command) -> Self {
+        for fault in &mut self.faults {
+            fault.field = flags::name_of(command, &fault.field);
+        }
+        self
+    }
+
     /// Prints the failure: on standard error for people, as the one JSON document on standard output for programs.
     pub(crate) fn print(&self, output: Output) {
         if output.json {
@@ -231,14 +240,22 @@ impl Failure {
         if let Some(advice) = &self.advice {
             let _ = write!(text, "\n{advice}");
         }
-        if let (Some(code), Some(page)) = (&self.code, &self.page) {
-            let _ = write!(text, "\npage: {page}\nhelp: banyan explain {code}");
+        if let (Some(code), Some(_)) = (&self.code, &self.page) {
+            let _ = write!(text, "\nhelp: banyan explain {code}");
         }
         for command in &self.next {
             let _ = write!(text, "\nnext: {command}");
         }
-        text
+        without_error_numbers(&text)
     }
+}
+
+/// Drops the number that follows the description of an operating system error.
+fn without_error_numbers(text: &str) -> String {
+    let mut parts = text.split(" (os error ");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    plain.extend(parts.map(|part| part.split_once(')').map_or(part, |(_, rest)| rest)));
+    plain
 }
 
 impl From<CallError> for Failure {
@@ -305,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_prints_code_finding_page_and_next_command() {
+    fn a_refusal_prints_code_finding_help_and_next_command() {
         let mut detail = v1::ErrorDetail::new(Code::NoQuorum, "2 of 5 voters answer");
         detail.faults.push(v1::FieldFault {
             field: "pin".into(),
@@ -317,7 +334,7 @@ mod tests {
             "BNY-0403 NO_QUORUM",
             "2 of 5 voters answer",
             "pin: must be 12 digits",
-            "docs/errors/BNY-0403.md",
+            "help: banyan explain BNY-0403",
         ] {
             assert!(text.contains(part), "{part} is missing in: {text}");
         }
@@ -333,5 +350,15 @@ mod tests {
             ..Default::default()
         };
         assert_eq!(Failure::rejected(&rejected).exit, Exit::NotFound);
+    }
+
+    #[test]
+    fn an_error_of_the_operating_system_is_shown_without_its_number() {
+        let error = std::io::Error::from_raw_os_error(2);
+        let failure = Failure::usage(format!("cannot read a.csv: {error}; check the name"));
+        assert_eq!(
+            failure.text(),
+            "error: cannot read a.csv: No such file or directory; check the name"
+        );
     }
 }

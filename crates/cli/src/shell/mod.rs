@@ -7,6 +7,7 @@ pub(crate) mod exit;
 pub(crate) mod explain;
 pub(crate) mod failure;
 pub(crate) mod field_flags;
+mod flags;
 pub(crate) mod freshness;
 pub(crate) mod global;
 pub(crate) mod help;

@@ -91,6 +91,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::PersonAlreadyDeceased
         | Code::PersonNotDeceased
         | Code::PinNotDue
+        | Code::NothingToChange
         | Code::NotLinked
         | Code::HeldByLink
         | Code::NotChangeable
@@ -201,6 +202,12 @@ impl Typed {
             contexts: typed("contexts").then(|| value("contexts")).flatten(),
             principal: principal.filter(|_| typed("principal")).cloned(),
         }
+    }
+
+    /// The definition of the command that was typed.
+    pub(crate) fn definition<'a>(&self, root: &'a clap::Command) -> Option<&'a clap::Command> {
+        let mut words = self.command.split(' ');
+        words.try_fold(root, |command, word| command.find_subcommand(word))
     }
 
     /// The next command with the contexts file and the principal that it needs.

@@ -49,7 +49,8 @@ const ROWS: &[Row] = rows! {
     "person scan" => person::Page;
     "person export" => export::Shape<'_>;
     "person query" => json::directory::Released;
-    "person correct|void|revert, death unidentified|annul, marriage, parentage, adoption, \
+    "person correct|void|revert|correct-document, \
+     death unidentified|annul, marriage, parentage, adoption, \
      guardianship, residence end, household, stay end|amend|withdraw, absence end, \
      card apply|capture|check|return|withdraw|approve|reject|spoil|deliver|report-lost, \
      card hold|release|revoke|remove-import|holidays|configure|target|revoke-signer, \
@@ -117,7 +118,7 @@ const ROWS: &[Row] = rows! {
     "quality report" => quality::Report;
     "stats" => json::statistics::Statistics, json::statistics::MonthlyReport;
     "import" => import::Shape, import::update::Shape, import::list::Shape, import::undo::Shape,
-        import::workbooks::Template<'_>;
+        import::referrals::Shape, import::workbooks::Template<'_>;
     "synth" => synth::Shape;
     "synth live" => banyan_drill::live::Report, synth::live::Plan;
     "deploy plan|apply" => banyan_operator::deploy::Plan;

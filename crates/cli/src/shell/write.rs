@@ -150,7 +150,7 @@ pub(crate) fn explain(error: CallError, key: &IdempotencyKey) -> Failure {
         return failure;
     }
     failure
-        .with_advice("The write may or may not have taken effect. Retry with the same key to get the outcome; it is never applied twice.")
+        .with_advice("The write may or may not have taken effect. Repeat the command with the --key below to find out; it is never applied twice.")
         .with_next(format!("banyan COMMAND --key {} ...   # the rest as before", uuid_of(key)))
 }
 

@@ -70,7 +70,8 @@ pub(crate) async fn run(global: &Global, command: Stats) -> Result<Exit, Failure
     );
     if let Some(step) = statistics.rounded_to {
         notes += &format!(
-            "Counts are rounded down to a multiple of {step}; smaller ones are suppressed.\n"
+            "Counts are rounded down to a multiple of {step}; smaller ones are suppressed.\n\
+             Ratios of small counts are left out.\n"
         );
     }
     notes += &as_of::sentence(response.as_of.as_ref());
@@ -78,13 +79,15 @@ pub(crate) async fn run(global: &Global, command: Stats) -> Result<Exit, Failure
         put(&statistics.csv(command.table));
         note(&notes);
     } else {
-        let text = || format!("{}\n\n{notes}", render(&statistics, command.table));
+        let text = || format!("{}\n\n{notes}", render(&response, command.table));
         global.output().answer(&statistics, text);
     }
     Ok(Exit::Done)
 }
 
-fn render(statistics: &Statistics, which: Table) -> String {
+fn render(response: &v1::GetStatisticsResponse, which: Table) -> String {
+    let mut statistics = Statistics::of(response);
+    statistics.drop_coarse_ratios();
     let suppressed = || format!("<{}", statistics.rounded_to.unwrap_or_default());
     let count = |count: Option<u64>| count.map_or_else(suppressed, |it| it.to_string());
     let ratio = |ratio: Option<f64>| ratio.map_or_else(|| "-".to_owned(), |it| format!("{it:.1}"));
@@ -156,4 +159,25 @@ fn render(statistics: &Statistics, which: Table) -> String {
         column.set_cell_alignment(CellAlignment::Right);
     }
     text_of(&rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_omits_ratios_of_small_rounded_counts() {
+        for (rounded_to, female, is_shown) in [(10, 20, false), (10, 200, true), (0, 20, true)] {
+            let response = v1::GetStatisticsResponse {
+                rounded_to,
+                total: Some(v1::UnitFigures {
+                    male: Some(female / 2 * 3),
+                    female: Some(female),
+                    ..Default::default()
+                }),
+                ..Default::default()
+            };
+            assert_eq!(render(&response, Table::Units).contains("150.0"), is_shown);
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! `banyan unit`: administrative units, how many live in each, and the decisions that change them.
 
 pub(crate) mod names;
+pub(crate) mod preview;
 mod reform;
 
 use banyan_wire::v1;
@@ -189,12 +190,12 @@ async fn get(global: &Global, units: Vec<String>, on: On, parts: bool) -> Result
         as_of: answer.as_of.as_ref().map(AsOf::of),
     };
     global.output().answer(&shape, || {
-        let mut rows = table(["unit", "name", "part of", "what it is then"]);
+        let mut rows = table(["unit", "name", "part of", "status"]);
         for unit in &found {
             let today = match unit.today.as_str() {
-                "" => String::from("not there yet"),
-                today if today == unit.unit => String::from("itself"),
-                today => format!("a part of {today}"),
+                "" => String::from("not yet created"),
+                today if today == unit.unit => String::from("exists"),
+                today => format!("merged into {today}"),
             };
             rows.add_row([&unit.unit, &unit.name, &unit.above, &today]);
         }

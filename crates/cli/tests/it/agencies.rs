@@ -185,7 +185,7 @@ fn changes(desk: &Desk, pin: &str) {
         run(desk, "registrar@nghe-an", &line)
     };
     for entry in ["org officer VERB registrar@nghe-an", "org VERB finance"] {
-        let suspend = entry.replace("VERB", "suspend");
+        let suspend = entry.replace("VERB", "suspend") + " --reason misuse";
         let first = centre(desk, &suspend);
         ends(&read(), "BNY-0213");
         ends(&centre(desk, &entry.replace("VERB", "resume")), "accepted");
@@ -203,4 +203,5 @@ fn changes(desk: &Desk, pin: &str) {
         .map(|it| it["entry"]["suspended"].clone())
         .collect();
     assert_eq!(suspended, [false, true, false]);
+    assert_eq!(history["entries"][1]["provenance"]["reason"], "misuse");
 }

@@ -475,6 +475,19 @@ fn look_up(desk: &Desk, pin: &str) {
         fs::write(desk.folder.join("altered.txt"), qr.replace(from, to)).unwrap();
         read(desk, OFFICE, "status - < altered.txt", exit);
     }
+    let mrz = fs::read_to_string(desk.folder.join("out/102/mrz.txt")).unwrap();
+    let address = qr.split('|').nth(5).unwrap();
+    for (scan, exit, confirmed) in [
+        (qr.clone(), 0, "residence_matches"),
+        (qr.replace(address, ""), 0, "residence_unconfirmed"),
+        (qr.replace("Số 1,", "Số 2,"), 3, ""),
+        (mrz.clone(), 0, "holder_matches"),
+        (mrz.replace("<ANH", "<ANN"), 3, ""),
+    ] {
+        fs::write(desk.folder.join("scan.txt"), scan).unwrap();
+        let status = read(desk, OFFICE, "status - < scan.txt", exit);
+        assert_eq!(status[confirmed] == true, exit == 0, "{status}");
+    }
     read(desk, OFFICE, "status 040190000001 --serial 102", 4);
     assert_eq!(
         read(desk, OFFICE, "list --expiring 9000", 0)["cards"][0]["serial"],

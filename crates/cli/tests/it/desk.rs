@@ -29,6 +29,8 @@ pub(crate) enum Nodes {
     VoterAndProvince,
     /// One voter, a learner that stores images, and a province.
     VoterAndLearners,
+    /// The same without the province.
+    VoterAndRecovery,
 }
 
 impl Nodes {
@@ -37,6 +39,10 @@ impl Nodes {
         let omitted: &[&str] = match self {
             Self::All => return all.to_owned(),
             Self::VoterAndLearners => return include_str!("small.toml").to_owned(),
+            Self::VoterAndRecovery => {
+                let lines = include_str!("small.toml").split_inclusive('\n');
+                return lines.filter(|it| !it.contains("nghe-an")).collect();
+            }
             Self::TwoVotersAndProvince => &["da-nang"],
             Self::TwoVoters => &["da-nang", "nghe-an"],
             Self::VoterAndProvince => &["da-nang", "recovery"],
@@ -206,7 +212,8 @@ impl Said {
             found.unwrap_or_else(|| panic!("no `{word}` in {self:#?}"))
         };
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        assert!(root.join(behind("page: ")).is_file(), "{self:#?}");
+        let page = format!("docs/errors/{}.md", behind("help: banyan explain "));
+        assert!(root.join(page).is_file(), "{self:#?}");
         behind("next: ")
     }
 }

@@ -288,6 +288,7 @@ async fn keep_lists(wards: &[&'static str]) {
     assert_eq!(desk.persons(), 4 * u64::from(ROUNDS) * wards.len() as u64);
     doubt_goes_to_an_officer(&desk);
     edits_keep_persons_and_households_apart(&desk);
+    members_wait_for_a_head_in_doubt(&desk);
     desk.types("banyan --as operator@central verify")
         .ends_with(0);
     cluster
@@ -448,4 +449,31 @@ fn edits_keep_persons_and_households_apart(desk: &Desk) {
         std::fs::write(desk.folder.join("export.csv"), format!("{export}{time}\n")).unwrap();
         assert_eq!(run("import export.csv --dry-run")["classes"][class], 1);
     }
+}
+
+fn members_wait_for_a_head_in_doubt(desk: &Desk) {
+    let import = |ward: &str, rows: &[&str], flags: &str| {
+        let header = "Họ và tên,Ngày sinh,Giới tính,Quan hệ với chủ hộ,household_number";
+        let text = format!("{header}\n{}\n", rows.join("\n"));
+        std::fs::write(desk.folder.join("held.csv"), text).unwrap();
+        let said = desk.types(&format!(
+            "{CENTRE} import held.csv --office CA.{ward} --document H-{ward} --json {flags} \
+             --set permanent_province=40 --set permanent_ward={ward} \
+             --set birth_registration_province=40"
+        ));
+        let classes = said.answer("import")["classes"].clone();
+        ["new", "ambiguous"].map(|it| classes[it].as_u64().unwrap())
+    };
+    let head = "Quách Văn Lợi,17/08/1951,Nam,Chủ hộ,77";
+    assert_eq!(import("16702", &[head], ""), [1, 0]);
+    // In another ward the head is queried as a namesake, and resembles no resident.
+    let rows = [
+        head,
+        "Quách Thị Mến,23/02/1980,Nữ,Con,77",
+        "Lục Văn Khiêm,14/11/1949,Nam,Chủ hộ,78",
+    ];
+    for flags in ["--dry-run", "--batch 1"] {
+        assert_eq!(import("16690", &rows, flags), [1, 2], "{flags}");
+    }
+    assert_eq!(import("16690", &rows, "--distinct"), [2, 0]);
 }

@@ -16,6 +16,7 @@ pub(crate) fn provinces_become_one(desk: &Desk, resident: &str) {
     let reform = format!("{units} reform {} {paper}", file.display());
     let dry = desk.types(&format!("{reform} --dry-run")).ends_with(0);
     assert!(dry.out.contains("would be accepted"), "{dry:?}");
+    assert!(dry.out.contains("Residents of these units"), "{dry:?}");
     desk.types(&format!("{reform} {key}")).ends_with(0);
     // The embedded copy gives the same commands, so they are recognised as retries.
     let again = desk
@@ -32,6 +33,9 @@ pub(crate) fn provinces_become_one(desk: &Desk, resident: &str) {
     let reforms = desk.types(&format!("{units} reforms {token}")).ends_with(0);
     let reforms = reforms.answer("unit reforms")["reforms"].clone();
     assert_eq!(reforms.as_array().unwrap().len(), 34);
+    let first = &reforms[0];
+    assert_eq!(first["units"], first["changes"].as_array().unwrap().len());
+    assert_eq!(first["document"], first["provenance"]["document"]["number"]);
     let card = "banyan --as registrar@nghe-an residence get - --consistency linearizable";
     let card = desk
         .types(&format!("echo {resident} | {card}"))

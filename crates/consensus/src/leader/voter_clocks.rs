@@ -183,6 +183,13 @@ impl VoterClocks {
         }
     }
 
+    /// Whether too few clocks were heard lately to confirm `wall`, although none contradicts it.
+    pub(crate) fn only_lacks_answers(&self, wall: Timestamp, now: Duration) -> bool {
+        let differs = |reading: &Heard| fresh(reading, now) && self.far(reading, wall, now);
+        let any_differs = self.readings().values().any(differs);
+        !any_differs && self.verdict(wall, now) == ClockVerdict::Unheard
+    }
+
     /// Whether this voter's clock was heard lately, and most of those that were, this node's own among them, agree with it.
     pub(crate) fn most_agree_with(&self, node: NodeId, wall: Timestamp, now: Duration) -> bool {
         let readings = self.readings();
@@ -415,5 +422,15 @@ mod tests {
         assert!(!clocks.heard(NodeId(2), silent) && clocks.heard(NodeId(2), NOW));
         clocks.keep(|node| node == NodeId(3));
         assert_eq!(clocks.offsets(WALL, NOW).len(), 1);
+    }
+
+    #[test]
+    fn silent_voters_do_not_disagree() {
+        let later = Timestamp(WALL.get() + 120_000);
+        assert!(clocks(&[0, 0]).only_lacks_answers(later, NOW + Duration::from_mins(2)));
+        assert!(!clocks(&[0, 0]).only_lacks_answers(WALL, NOW));
+        let disputed = clocks(&[0, -3_600_000]);
+        disputed.among(Some(first(5)));
+        assert!(!disputed.only_lacks_answers(WALL, NOW));
     }
 }

@@ -1,10 +1,11 @@
 //! Officers, organisations and purposes: their lists, their histories and the decisions on them.
 
 use axum::extract::Path;
+use banyan_domain::engine::Feature;
 use banyan_domain::{CommandName, fold};
 use banyan_wire::directory::entry_id;
 use banyan_wire::v1::{self, DirectoryKind, DirectoryVersion, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::entry_form::{Choices, EntryForm, title};
 use super::{CENTRE, Decision, decided, facts, frame, row};
@@ -36,7 +37,7 @@ async fn read(
 }
 
 /// Maps every entry of a kind.
-pub(super) async fn all<T>(
+pub(crate) async fn all<T>(
     page: &Page,
     kind: DirectoryKind,
     map: impl Fn(&DirectoryVersion, &v1::DirectoryEntry) -> T,
@@ -93,7 +94,9 @@ fn name(entry: &v1::DirectoryEntry) -> &str {
 /// The message key and the tone of an entry's state.
 fn state(version: &DirectoryVersion) -> (&'static str, &'static str) {
     match &version.entry {
+        Some(entry) if entry.suspended && version.name_unseen => ("admin.suspended_unseen", "warn"),
         Some(entry) if entry.suspended => ("admin.suspended", "bad"),
+        _ if version.organisation_suspended => ("admin.organisation_suspended", "bad"),
         _ if version.pending.is_some() => ("admin.pending", "warn"),
         _ if !version.sponsor.is_empty() => ("admin.sponsored", "warn"),
         _ if !version.waiting.is_empty() => ("admin.waiting", "warn"),
@@ -152,10 +155,18 @@ fn rows(page: &Page, version: &DirectoryVersion, related: &Choices) -> Vec<(&'st
     rows
 }
 
-fn differences(page: &Page, [before, after]: [&DirectoryVersion; 2], related: &Choices) -> Markup {
-    let pairs = rows(page, before, related)
-        .into_iter()
-        .zip(rows(page, after, related));
+fn differences(page: &Page, [before, after]: [&DirectoryVersion; 2], related: &Choices) -> Html {
+    // Only a current version says what follows from other entries, and no change has made that.
+    let saved = |version: &DirectoryVersion| DirectoryVersion {
+        waiting: Vec::new(),
+        organisation_suspended: false,
+        name_unseen: false,
+        ..version.clone()
+    };
+    let pairs =
+        rows(page, &saved(before), related)
+            .into_iter()
+            .zip(rows(page, &saved(after), related));
     let or_dash = |text: String| if text.is_empty() { "—".into() } else { text };
     let changed = pairs.filter(|(old, new)| old != new);
     facts(
@@ -164,8 +175,15 @@ fn differences(page: &Page, [before, after]: [&DirectoryVersion; 2], related: &C
     )
 }
 
-/// What a second officer is asked to approve.
-fn proposal(page: &Page, version: &DirectoryVersion, related: &Choices) -> Markup {
+/// The registry takes an unchanged account as an approval, which may differ in no item.
+fn is_approval(before: &DirectoryVersion, after: &DirectoryVersion) -> bool {
+    let is_account = after.entry.iter().any(|entry| entry.officer.is_some());
+    let has_proposal = before.pending.is_some() || after.pending.is_some();
+    is_account && !has_proposal && before.entry == after.entry
+}
+
+/// What a second officer is asked to approve, and what keeps the entry from taking effect.
+fn proposal(page: &Page, version: &DirectoryVersion, related: &Choices) -> Html {
     let mut proposed = version.clone();
     proposed
         .entry
@@ -178,6 +196,7 @@ fn proposal(page: &Page, version: &DirectoryVersion, related: &Choices) -> Marku
         } @else if !version.sponsor.is_empty() {
             p.notice.narrow { (page.tf("admin.sponsored_help", &[&version.sponsor])) }
         }
+        @if version.name_unseen { p.notice.warn.narrow { (page.t("admin.unseen_help")) } }
         (super::waiting::notice(page, &version.waiting))
     }
 }
@@ -197,11 +216,16 @@ fn actions(page: &Page, version: &DirectoryVersion) -> Vec<&'static str> {
         (Some(_), Some(proposed)) => proposed.principal != own,
         _ => !is_own && !entry.suspended && !["", own].contains(&creator),
     };
+    let is_own_organisation =
+        entry.organisation.is_some() && page.service().belongs_to(page.actor(), &entry.id);
     let actions = [
         ("approve", may_approve),
         ("discard", !is_own && version.pending.is_some()),
         ("change", !is_own),
-        (if entry.suspended { "resume" } else { "suspend" }, !is_own),
+        (
+            if entry.suspended { "resume" } else { "suspend" },
+            !is_own && !is_own_organisation,
+        ),
     ];
     let is_centre = page.require(CENTRE).is_ok();
     actions
@@ -239,7 +263,10 @@ pub(super) async fn show(page: Page, Path(path): Path<String>, input: Input) -> 
                 @for (at, version) in versions.iter().enumerate() {
                     li {
                         p { (decided(version.provenance.as_ref())) }
-                        @if let Some(before) = versions.get(at + 1) { (differences(&page, [before, version], &related)) }
+                        @if let Some(before) = versions.get(at + 1) {
+                            (differences(&page, [before, version], &related))
+                            @if is_approval(before, version) { p.muted { (page.t("admin.approved")) } }
+                        }
                         @if version.version == 1 { p.muted { (page.t("admin.created")) } }
                     }
                 }
@@ -260,6 +287,12 @@ fn blank(kind: DirectoryKind, id: &str) -> v1::DirectoryEntry {
         }),
         ..Default::default()
     }
+}
+
+/// The field for the reason that an existing entry's history keeps.
+fn reason(page: &Page, action: &str) -> Option<Field> {
+    let is_asked = action != "add" && page.service().enables(Feature::DirectoryReasons);
+    is_asked.then(|| Field::text("reason", "field.reason").optional())
 }
 
 pub(super) async fn change(
@@ -324,10 +357,12 @@ pub(super) async fn change(
             return Ok(ui::redirect(&back));
         }
     }
+    fields.extend(reason(&page, &action));
     let then = format!("/console/admin/{path}/entry?id={}&saved=1", entry.id);
     let change = v1::ChangeDirectory {
         entry: Some(entry),
         expected_version: input.number("expected_version"),
+        reason: input.get("reason").to_owned(),
     };
     let decision = Decision {
         title,

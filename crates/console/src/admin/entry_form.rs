@@ -94,7 +94,9 @@ impl<'a> EntryForm<'a> {
         let kinds = event_choices(page, EventKind::grantable().map(EventKind::label));
         self.several("entry.purpose.feed.kinds", "admin.events", kinds, &mut feed.kinds);
         self.area("entry.purpose.feed.area", "admin.feed_area", &mut feed.area).optional("admin.feed_area_hint");
+        self.refuse_if(feed.kinds.is_empty() && !feed.area.is_empty(), "admin.feed_needs_event");
         self.count("entry.purpose.feed.daily_limit", "admin.feed_limit", &mut feed.daily_limit).optional("admin.feed_limit_hint");
+        self.refuse_if(feed.kinds.is_empty() && feed.daily_limit > 0, "admin.feed_needs_event");
         self.flag("entry.terms.customers_only", "admin.customers_only", &mut terms.customers_only);
         self.count("entry.terms.listing_days", "admin.listing_days", &mut terms.listing_days).optional("admin.listing_days_hint");
         if feed.area.is_empty() {
@@ -113,6 +115,13 @@ impl<'a> EntryForm<'a> {
         let last = self.fields.pop();
         self.fields
             .extend(last.map(|field| field.optional().hint(hint)));
+    }
+
+    /// Refuses the value of the field that was added last.
+    fn refuse_if(&mut self, is_refused: bool, problem: &'static str) {
+        let last = self.fields.pop();
+        self.fields
+            .extend(last.map(|field| field.refuse_if(is_refused, problem)));
     }
 
     /// A link cannot override a stored value.

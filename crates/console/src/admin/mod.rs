@@ -2,7 +2,7 @@
 
 mod card_settings;
 mod customers;
-mod directory;
+pub(crate) mod directory;
 mod entry_form;
 mod pin_campaign;
 mod reform_file;
@@ -14,7 +14,7 @@ use axum::Router;
 use axum::response::Response;
 use banyan_domain::CommandName;
 use banyan_wire::v1::{self, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::{Field, Form, source_fields};
 use crate::route::{get, get_post, post};
@@ -68,7 +68,7 @@ fn routes() -> Router<Console> {
         .route("/console/admin/topics/{action}", get_post(subscriptions::topic))
 }
 
-fn tabs(page: &Page) -> Markup {
+fn tabs(page: &Page) -> Html {
     let tabs = [
         ("officers", OVERSEERS),
         ("organisations", OVERSEERS),
@@ -91,14 +91,14 @@ fn tabs(page: &Page) -> Markup {
     }
 }
 
-/// Renders a page under the tabs. Forms return to one with `saved` in the query.
-fn frame(page: &Page, input: &Input, title: &str, body: Markup) -> Response {
-    let saved = html! { @if input.checked("saved") { p.notice.good role="status" { (page.t("admin.saved")) } } };
+/// Renders a page under the tabs.
+fn frame(page: &Page, input: &Input, title: &str, body: Html) -> Response {
+    let saved = ui::saved(page, input);
     page.render(page.t(title), html! { (tabs(page)) (saved) (body) })
 }
 
 /// A form whose help text, if any, has the key `{title}.help`.
-fn form(page: &Page, title: &str, fields: Vec<Field>, about: Markup) -> Form {
+fn form(page: &Page, title: &str, fields: Vec<Field>, about: Html) -> Form {
     let help = page.language.find(&format!("{title}.help"));
     Form::new(title, fields)
         .intro(html! { (about) @if let Some(help) = help { p.lead { (help) } } })
@@ -109,7 +109,7 @@ struct Decision {
     title: String,
     command: CommandName,
     fields: Vec<Field>,
-    about: Markup,
+    about: Html,
     kind: Kind,
     /// The page that shows the result.
     then: String,
@@ -136,7 +136,7 @@ fn row<'a, T>(table: &'a [(&str, T)], name: &str) -> Result<&'a T, Failure> {
         .ok_or(Failure::NotFound)
 }
 
-fn facts(page: &Page, rows: impl IntoIterator<Item = (&'static str, String)>) -> Markup {
+fn facts(page: &Page, rows: impl IntoIterator<Item = (&'static str, String)>) -> Html {
     let rows = rows.into_iter().filter(|(_, value)| !value.is_empty());
     ui::summary(rows.map(|(key, value)| (page.t(key), value)))
 }
@@ -144,7 +144,10 @@ fn facts(page: &Page, rows: impl IntoIterator<Item = (&'static str, String)>) ->
 fn decided(provenance: Option<&v1::Provenance>) -> String {
     provenance.map_or_else(String::new, |it| {
         let document = it.document.as_ref().map_or("", |it| &it.number);
-        ui::join(" · ", [&ui::time(it.time_ms), &it.principal, document])
+        ui::join(
+            " · ",
+            [&ui::time(it.time_ms), &it.principal, document, &it.reason],
+        )
     })
 }
 

@@ -5,7 +5,7 @@
 use banyan_domain::{CommandName, FindingCode};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
-use maud::html;
+use maud::{Html, html};
 
 use super::{CENTRE, ROUND_MS, form, tabs};
 use crate::form::{Field, source_fields};
@@ -34,6 +34,8 @@ pub(super) async fn run(page: Page, mut input: Input) -> Reply {
         p { a href="/console/tasks?queue=pins" { (page.t("admin.pins_list")) } }
     };
     let form = form(&page, "admin.pins", fields, about).danger();
+    let dry_run = Box::pin(preview(&page, &input));
+    let form = Box::pin(form.preview(&page, &input, dry_run)).await?;
     form.confirm(&page, &input).await?;
     if let Err(detail) = round(&page, &mut input).await {
         return Ok(form.refused(&page, &input, &detail).await);
@@ -53,6 +55,25 @@ fn may_be_ready(person: &v1::PersonVersion) -> bool {
     })
 }
 
+fn next_batch(page: &Page, input: &Input) -> v1::ScanPersonsRequest {
+    v1::ScanPersonsRequest {
+        due: true,
+        page_size: BATCH,
+        purpose: page.purpose(),
+        resumable: true,
+        resume: hex::decode(input.get("resume")).unwrap_or_default().into(),
+        ..Default::default()
+    }
+}
+
+/// Tries the round's first batch.
+async fn preview(page: &Page, input: &Input) -> Result<Html, ErrorDetail> {
+    let waiting = page.call(next_batch(page, input)).await?;
+    let served = assign(page, input, &waiting.persons, true).await?;
+    let [checked, served] = [waiting.persons.len(), served].map(|it| page.number(it as u64));
+    Ok(html! { p.notice { (page.tf("admin.pins_preview", &[&checked, &served])) } })
+}
+
 /// Advances `resume`, and adds to the counts `assigned` and `left`.
 async fn round(page: &Page, input: &mut Input) -> Result<(), ErrorDetail> {
     let until = page.now_ms() + ROUND_MS;
@@ -64,16 +85,8 @@ async fn round(page: &Page, input: &mut Input) -> Result<(), ErrorDetail> {
         }
     });
     loop {
-        let scan = v1::ScanPersonsRequest {
-            due: true,
-            page_size: BATCH,
-            purpose: page.purpose(),
-            resumable: true,
-            resume: hex::decode(input.get("resume")).unwrap_or_default().into(),
-            ..Default::default()
-        };
-        let waiting = page.call(scan).await?;
-        let served = assign(page, input, &waiting.persons).await?;
+        let waiting = page.call(next_batch(page, input)).await?;
+        let served = assign(page, input, &waiting.persons, false).await?;
         assigned += served;
         left += waiting.persons.len() - served;
         input.set("assigned", assigned.to_string());
@@ -85,11 +98,12 @@ async fn round(page: &Page, input: &mut Input) -> Result<(), ErrorDetail> {
     }
 }
 
-/// Returns how many of these persons now have their first PIN.
+/// Returns how many of these persons now have their first PIN, or would have after a dry run.
 async fn assign(
     page: &Page,
     input: &Input,
     persons: &[v1::PersonVersion],
+    dry_run: bool,
 ) -> Result<usize, ErrorDetail> {
     let submissions: Vec<_> = persons
         .iter()
@@ -105,18 +119,22 @@ async fn assign(
                     .into(),
                 )),
             ),
+            dry_run,
             ..Default::default()
         })
         .collect();
     if submissions.is_empty() {
         return Ok(0);
     }
-    let batch = page
-        .call(v1::SubmitBatchRequest {
-            submissions,
-            ..Default::default()
-        })
-        .await?;
+    let request = v1::SubmitBatchRequest {
+        submissions,
+        hint_leader: dry_run,
+        ..Default::default()
+    };
+    let batch = match dry_run {
+        true => page.serve(request).await?,
+        false => page.call(request).await?,
+    };
     let mut served = 0;
     for answer in batch.answers.into_iter().filter_map(|it| it.answer) {
         match answer {

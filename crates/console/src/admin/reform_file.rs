@@ -11,12 +11,12 @@ use banyan_service::pipeline::panics::contain;
 use banyan_wire::command::fingerprint;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, ReformUnits, UnitChange, command::Kind};
-use maud::html;
+use maud::{Html, html};
 
 use super::{CENTRE, ROUND_MS, form, frame, units};
 use crate::form::{Field, source_fields};
 use crate::input::FORM_BYTES_MAX;
-use crate::{Console, Failure, Input, Page, Reply, ui};
+use crate::{Console, Failure, Input, Page, Reply, effects, ui};
 
 const PATH: &str = "/console/admin/units/reform";
 const BUILT_IN: &str = "2025-07";
@@ -168,7 +168,10 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
             form.danger()
         }
     };
-    form(&mut input, &plan).confirm(&page, &input).await?;
+    let first = form(&mut input, &plan);
+    let dry_run = Box::pin(preview(&page, &input, &plan));
+    let first = Box::pin(first.preview(&page, &input, dry_run)).await?;
+    first.confirm(&page, &input).await?;
     let until = page.now_ms() + ROUND_MS;
     for (at, reform) in plan.iter().enumerate() {
         let command = input.command(Kind::ReformUnits(reform.clone().into()));
@@ -185,6 +188,19 @@ pub(super) async fn enter(page: Page, mut input: Input) -> Reply {
         }
     }
     Ok(ui::redirect("/console/admin/units?saved=1"))
+}
+
+/// The effects of the next decision. The others cannot be tried before it is saved.
+async fn preview(page: &Page, input: &Input, plan: &[ReformUnits]) -> Result<Html, ErrorDetail> {
+    let Some(next) = plan.first() else {
+        return Ok(html! {});
+    };
+    let command = input.command(Kind::ReformUnits(next.clone().into()));
+    let accepted = page.dry_run(&page.new_key(), command).await?;
+    Ok(html! {
+        @if let Some(it) = &accepted.effects { (effects::units::render(page, it)) }
+        @if plan.len() > 1 { p.muted { (page.t("admin.plan_preview")) } }
+    })
 }
 
 /// Derives each decision's key from the form's, so that a double click saves it once.

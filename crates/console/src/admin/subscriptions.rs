@@ -5,8 +5,9 @@ use axum::http::header;
 use axum::response::IntoResponse as _;
 use banyan_domain::sharing::directory::EntryKind;
 use banyan_domain::{EventKind, Role};
-use banyan_wire::v1::{self, SubscriptionAction as Action, TopicAction};
-use maud::{Markup, html};
+use banyan_wire::errors::Code;
+use banyan_wire::v1::{self, ErrorDetail, SubscriptionAction as Action, TopicAction};
+use maud::{Html, html};
 
 use super::entry_form::{Choices, event_choices};
 use super::{facts, form, frame, row};
@@ -67,7 +68,7 @@ fn describe(page: &Page, it: &v1::Subscription) -> [(&'static str, String); 4] {
     ]
 }
 
-fn cells(page: &Page, it: &v1::Subscription) -> (String, Markup) {
+fn cells(page: &Page, it: &v1::Subscription) -> (String, Html) {
     let [id, organisation, source, url] = describe(page, it).map(|(_, value)| value);
     let (role, state) = (
         page.actor().role,
@@ -177,19 +178,35 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, mut input: Inpu
     if matches!(action, Action::Remove | Action::Skip) {
         form = form.danger();
     }
+    let change = v1::ChangeSubscriptionRequest {
+        webhook,
+        ..request(action, &input)
+    };
+    let dry_run = Box::pin(preview(&page, change.clone()));
+    let form = Box::pin(form.preview(&page, &input, dry_run)).await?;
     form.confirm(&page, &input).await?;
-    Ok(
-        match page
-            .call(v1::ChangeSubscriptionRequest {
-                webhook,
-                ..request(action, &input)
-            })
-            .await
-        {
-            Ok(_) => ui::redirect(SAVED),
-            Err(detail) => form.refused(&page, &input, &detail).await,
-        },
-    )
+    Ok(match page.call(change).await {
+        Ok(_) => ui::redirect(SAVED),
+        Err(detail) => form.refused(&page, &input, &detail).await,
+    })
+}
+
+/// Refuses a change that would fail or do nothing, and says what a removal would drop.
+async fn preview(
+    page: &Page,
+    mut change: v1::ChangeSubscriptionRequest,
+) -> Result<Html, ErrorDetail> {
+    change.dry_run = true;
+    let planned = page.call(change).await?;
+    if !planned.changed {
+        let text = "the subscription would stay as it is";
+        return Err(ErrorDetail::new(Code::NothingToChange, text));
+    }
+    Ok(html! {
+        @if let Some(removed) = planned.removed.filter(|it| it.backlog > 0) {
+            p.notice.warn { (page.tf("admin.backlog_dropped", &[&page.number(removed.backlog)])) }
+        }
+    })
 }
 
 fn fields(action: Action, it: &v1::Subscription, input: &mut Input) -> Vec<Field> {

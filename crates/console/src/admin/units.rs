@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_domain::{AreaCode, CommandName, UnitsOn, fold};
 use banyan_wire::v1::{self, ReformUnits, UnitChange, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::entry_form::Choices;
 use super::{CENTRE, Decision, decided, frame, row};
@@ -102,7 +102,7 @@ pub(super) fn describe(page: &Page, reform: &ReformUnits) -> String {
     }
 }
 
-async fn decisions(page: &Page) -> Result<Markup, Failure> {
+async fn decisions(page: &Page) -> Result<Html, Failure> {
     let rows = reforms(page).await?.into_iter().rev().map(|it| {
         let (reform, source) = (it.reform.unwrap_or_default(), decided(it.provenance.as_ref()));
         // A prefix applies at once, whatever date is stored with it.
@@ -113,7 +113,7 @@ async fn decisions(page: &Page) -> Result<Markup, Failure> {
             td {
                 (it.number) " · " (source)
                 @if let Some(by) = &it.withdrawn {
-                    br; span.tag.bad { (page.t("admin.reform_withdrawn")) } " " (decided(Some(by))) " · " (by.reason)
+                    br; span.tag.bad { (page.t("admin.reform_withdrawn")) } " " (decided(Some(by)))
                 } @else if is_dated && can_withdraw(page, reform.since) {
                     br; a href={ "/console/admin/units/withdraw/" (it.number) } { (page.t("admin.units.withdraw")) }
                 }

@@ -1,11 +1,11 @@
 //! The notice about grants that wait for a second officer.
 
 use banyan_wire::v1::WaitingGrant;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{Page, ui};
 
-pub(crate) fn notice(page: &Page, waiting: &[WaitingGrant]) -> Markup {
+pub(crate) fn notice(page: &Page, waiting: &[WaitingGrant]) -> Html {
     html! {
         @if !waiting.is_empty() {
             .notice.warn.narrow {

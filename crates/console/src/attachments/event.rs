@@ -5,7 +5,7 @@ use banyan_domain::registers::attachments::{BYTES_MAX, PER_EVENT_MAX};
 use banyan_domain::{PersonId, Provenance, VersionNumber};
 use banyan_wire::person::document_to_wire;
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{list, path};
 use crate::counter::OFFICES;
@@ -47,7 +47,7 @@ impl Event {
         page.look_up(&self.pin).await?.ok_or(Failure::NotFound)
     }
 
-    fn heading(&self, page: &Page, subject: &v1::PersonVersion) -> Markup {
+    fn heading(&self, page: &Page, subject: &v1::PersonVersion) -> Html {
         let command = page.label("command", self.source.command.label());
         html! { p.lead { strong { (person::identity(subject)) } br; (command) " · " (ui::time(self.source.time.get())) } }
     }
@@ -70,6 +70,8 @@ pub(super) async fn show(page: Page, Path((id, version)): Path<(u64, u32)>, inpu
         @if let Some(scan) = shown { (picture(&page, scan)) }
         @if !event.may_attach {
             p.notice { (page.t("scans.elsewhere")) }
+        } @else if page.service().lacks_image_store() {
+            p.notice { (page.t("cause.images.not_configured")) }
         } @else if subject.person_id == id && !person::is_closed(&subject) { (upload_form(&page, &path(id, version))) }
         @if subject.withheld.is_empty() {
             .actions { a.button.secondary href={ (ui::person_path(subject.person_id)) "/history" } { (page.t("scans.history")) } }
@@ -78,7 +80,7 @@ pub(super) async fn show(page: Page, Path((id, version)): Path<(u64, u32)>, inpu
     Ok(page.render(page.t("scans.title"), body))
 }
 
-fn picture(page: &Page, scan: &v1::Attachment) -> Markup {
+fn picture(page: &Page, scan: &v1::Attachment) -> Html {
     html! {
         @if scan.readable && list::is_image(scan) {
             .card.scan-picture id="scan" {
@@ -88,7 +90,7 @@ fn picture(page: &Page, scan: &v1::Attachment) -> Markup {
     }
 }
 
-fn upload_form(page: &Page, event: &str) -> Markup {
+fn upload_form(page: &Page, event: &str) -> Html {
     let field = |field: Field| field.render(page, &Input::default(), None);
     html! {
         form.card.no-print id="attach" method="post" action={ (event) "/add" } enctype="multipart/form-data" autocomplete="off"

@@ -2,9 +2,9 @@
 
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use super::path;
+use super::{are_taken, path};
 use crate::{Page, person, ui};
 
 /// The scans for a record's history.
@@ -18,7 +18,7 @@ pub(crate) async fn of(page: &Page, subject: &v1::PersonVersion) -> Scans {
     let is_enabled = page.service().has_level_three();
     Scans {
         record: subject.person_id,
-        is_open: is_enabled && !person::is_closed(subject),
+        is_open: are_taken(page) && !person::is_closed(subject),
         all: if is_enabled {
             read(page, person::number(subject)).await
         } else {
@@ -45,7 +45,7 @@ pub(super) async fn read(page: &Page, pin: String) -> Result<Vec<v1::Attachment>
 }
 
 impl Scans {
-    pub(crate) fn of_version(&self, page: &Page, version: &v1::PersonVersion) -> Markup {
+    pub(crate) fn of_version(&self, page: &Page, version: &v1::PersonVersion) -> Html {
         let all = self
             .all
             .iter()
@@ -63,7 +63,7 @@ impl Scans {
     }
 
     /// The scans of merged records, or why no scans could be listed.
-    pub(crate) fn of_merged(&self, page: &Page) -> Markup {
+    pub(crate) fn of_merged(&self, page: &Page) -> Html {
         let merged = Vec::from_iter(
             self.all
                 .iter()
@@ -106,7 +106,7 @@ pub(super) fn size(page: &Page, scan: &v1::Attachment) -> String {
     page.tf(kind, &[&page.number(scan.size_bytes.div_ceil(1024).into())])
 }
 
-pub(super) fn table(page: &Page, scans: &[&v1::Attachment]) -> Markup {
+pub(super) fn table(page: &Page, scans: &[&v1::Attachment]) -> Html {
     let by = |it: &v1::Provenance| format!("{} · {}", ui::time(it.time_ms), it.principal);
     let rows = html! {
         @for scan in scans {

@@ -6,7 +6,7 @@ mod transfer;
 
 use axum::Router;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::route::{get, get_post, post};
 use crate::{Console, Group, Page};
@@ -38,14 +38,19 @@ fn path(person_id: u64, version: u32) -> String {
     format!("/console/scans/{person_id}/{version}")
 }
 
+/// Whether the cluster takes new scans.
+fn are_taken(page: &Page) -> bool {
+    page.service().has_level_three() && !page.service().lacks_image_store()
+}
+
 /// A link for the page that follows a saved form.
-pub(crate) fn offer(page: &Page, accepted: &v1::Accepted) -> Markup {
+pub(crate) fn offer(page: &Page, accepted: &v1::Accepted) -> Html {
     let is_void = accepted
         .findings
         .iter()
         .any(|it| it.code == banyan_domain::FindingCode::RecordVoided.label());
     html! {
-        @if accepted.person_id != 0 && !is_void && page.service().has_level_three() {
+        @if accepted.person_id != 0 && !is_void && are_taken(page) {
             a.button.secondary.no-print href=(path(accepted.person_id, accepted.version)) { (page.t("scans.attach")) }
         }
     }

@@ -2,9 +2,9 @@
 
 use banyan_reports::Format;
 use banyan_wire::v1::ErrorDetail;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use super::{AUDITORS, reads, words, writes};
+use super::{AUDITORS, pickers, reads, words, writes};
 use crate::filter::{self, Filter, Output};
 use crate::form::Field;
 use crate::{Input, Page, Reply, download, ui};
@@ -51,7 +51,7 @@ pub(super) struct Listing {
 }
 
 /// Each tab posts the filters, so that they stay out of the URL.
-pub(super) fn tabs(page: &Page, input: &Input) -> Markup {
+pub(super) fn tabs(page: &Page, input: &Input) -> Html {
     html! {
         form.log-tabs method="post" aria-label=(page.t("audit.title")) {
             (kept(input, &[]))
@@ -63,7 +63,7 @@ pub(super) fn tabs(page: &Page, input: &Input) -> Markup {
 }
 
 /// The filters that have no control among `fields`.
-pub(super) fn kept(input: &Input, fields: &[Field]) -> Markup {
+pub(super) fn kept(input: &Input, fields: &[Field]) -> Html {
     html! {
         @for name in FILTERS {
             @if input.checked(name) && fields.iter().all(|it| it.name != name) { (ui::hidden(&format!("kept_{name}"), input.get(name))) }
@@ -96,9 +96,10 @@ pub(super) async fn show(page: Page, mut input: Input) -> Reply {
     let outcomes = outcomes
         .iter()
         .map(|&it| (it.to_owned(), page.label("audit", it).to_owned()));
+    let account = Box::pin(pickers::account(&page, &input)).await;
     let mut fields = vec![
-        Field::text("pin", "field.pin"),
-        Field::text("principal", "audit.account"),
+        pickers::person(&page),
+        account,
         Field::text("since_ms", "audit.since"),
         Field::text("until_ms", "audit.until"),
         Field::select("outcome", "audit.result", outcomes.collect()),
@@ -109,7 +110,7 @@ pub(super) async fn show(page: Page, mut input: Input) -> Reply {
             "audit.operation",
             words::operations(&page),
         ));
-        fields.push(Field::text("organisation", "audit.organisation"));
+        fields.push(Box::pin(pickers::organisation(&page)).await);
     } else {
         fields.push(Field::select(
             "command",
@@ -185,14 +186,14 @@ async fn export(page: &Page, input: &Input, format: Format) -> Result<Output, Er
         .map(Output::File)
 }
 
-fn table(page: &Page, input: &Input, listing: &Listing) -> Markup {
+fn table(page: &Page, input: &Input, listing: &Listing) -> Html {
     let heads = listing.blank.groups.each_ref().map(|it| page.t(it[0].0));
     let item = |row: &Row, at, (key, value): &Item| {
         html! {
             @match *key {
                 "audit.result" => span.tag.good[!row.refused].bad[row.refused] { (value) },
                 _ if at == 0 || value.is_empty() => (value),
-                "audit.site" | "audit.role" | "audit.body" | "field.reason" => .muted { (value) },
+                "audit.site" | "audit.role" | "audit.body" | "audit.entry" | "field.reason" => .muted { (value) },
                 _ => .muted { (page.t(key)) ": " (value) },
             }
         }

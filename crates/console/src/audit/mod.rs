@@ -2,6 +2,7 @@
 
 mod log;
 mod period;
+mod pickers;
 pub(crate) mod reads;
 mod verify;
 pub(crate) mod words;

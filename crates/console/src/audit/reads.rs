@@ -3,7 +3,7 @@
 use banyan_domain::sharing::directory::EntryKind;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::log::{Listing, Row};
 use super::{period, words};
@@ -167,6 +167,6 @@ fn gap(page: &Page, sites: &[v1::UnreportedSite]) -> String {
 }
 
 /// Warns that a list may lack the recent reads of some sites.
-pub(crate) fn unreported(page: &Page, sites: &[v1::UnreportedSite]) -> Markup {
+pub(crate) fn unreported(page: &Page, sites: &[v1::UnreportedSite]) -> Html {
     html! { @if !sites.is_empty() { p.notice.warn role="status" { (gap(page, sites)) } } }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banyan_wire::v1::{self, ErrorDetail, VerifyAccessResponse};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::time::Instant;
 
 use super::{AUDITORS, log};
@@ -66,7 +66,7 @@ async fn check(page: &Page, input: &Input) -> Result<Option<VerifyAccessResponse
     }
 }
 
-fn report(page: &Page, input: &Input, found: &VerifyAccessResponse) -> Markup {
+fn report(page: &Page, input: &Input, found: &VerifyAccessResponse) -> Html {
     let problems = input
         .number::<u64>("problems")
         .saturating_add(found.violations.len() as u64);
@@ -80,11 +80,18 @@ fn report(page: &Page, input: &Input, found: &VerifyAccessResponse) -> Markup {
         .notice.(tone) id="verdict" role="status" {
             h2 { (page.tf(verdict, &[&problems])) }
             p { (page.tf("audit.verified", &[&page.number(found.records), &found.node, &ui::exact_time(page.now_ms())])) }
+            @if problems > 0 { p { (page.t("audit.repair")) } }
             @if found.unanchored > 0 { p { (page.tf("audit.unanchored", &[&page.number(found.unanchored)])) } }
         }
         @if !found.violations.is_empty() {
             (ui::table(heads[0], &heads, html! {
-                @for it in &found.violations { tr { td { (page.label("violation", &it.problem)) } td { (it.chain) } td { (it.first) "–" (it.last) } } }
+                @for it in &found.violations {
+                    tr {
+                        td { (page.label("violation", &it.problem)) }
+                        @if it.chain.is_empty() { td colspan="2" { (page.t("audit.all_chains")) } }
+                        @else { td { (it.chain) } td { (it.first) "–" (it.last) } }
+                    }
+                }
             }))
         }
         @if !found.cursor.is_empty() {

@@ -42,7 +42,25 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
         outcome @ ("accepted" | "replayed") => (outcome, String::new()),
         name => ("refused", words::refusal(page, name)),
     };
-    let command = page.label("command", &entry.command).to_owned();
+    let mut command = page.label("command", &entry.command).to_owned();
+    if entry.indirect {
+        command = page.tf("audit.indirect", &[&command]);
+    }
+    let changed = entry.entry.as_ref().map(|it| {
+        let kind = page.label("audit_kind", &it.kind);
+        format!(
+            "{}: {kind} {}",
+            page.label("audit_change", &it.change),
+            it.id
+        )
+    });
+    let document = entry.document.as_ref().map(|it| {
+        let (kind, issued) = (
+            page.t(it.kind().as_str_name()),
+            ui::date(it.issued.as_ref()),
+        );
+        ui::join(" · ", [kind, it.number.as_str(), issued.as_str()])
+    });
     let office = page.office_name_of(&entry.principal, &entry.office);
     Row {
         refused: outcome == "refused",
@@ -52,14 +70,11 @@ fn row(page: &Page, entry: v1::AuditEntry) -> Row {
                 ("audit.account", entry.principal),
                 ("audit.role", page.label("role", &entry.role).to_owned()),
             ],
-            vec![(
-                "audit.operation",
-                if entry.indirect {
-                    page.tf("audit.indirect", &[&command])
-                } else {
-                    command
-                },
-            )],
+            vec![
+                ("audit.operation", command),
+                ("audit.entry", changed.unwrap_or_default()),
+                ("form.source", document.unwrap_or_default()),
+            ],
             vec![("field.pin", entry.pin)],
             vec![("audit.office", office)],
             vec![

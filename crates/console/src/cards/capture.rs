@@ -9,15 +9,16 @@ use axum::body::Bytes;
 use axum::extract::{Multipart, Path};
 use axum::response::{IntoResponse as _, Response};
 use banyan_card::image::CROP_CENTRE;
-use banyan_domain::cards::ImagePosition;
+use banyan_domain::cards::{ImagePosition, is_small_child};
 use banyan_wire::cards::image_hash;
 use banyan_wire::errors::{Code, Kind};
+use banyan_wire::person::{birth_date_from_wire, date_from_wire};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::file::{File, path};
-use super::steps::command;
-use crate::failure::{is_temporary, status};
+use super::steps::{command, judge};
+use crate::failure::status;
 use crate::form::{Field, choices};
 use crate::{Input, Page, Reply, ui};
 
@@ -30,16 +31,26 @@ const GROUPS: [(&str, &[i32]); 4] = [
 
 pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     let file = File::read(&page, id).await?;
-    Ok(form(&page, &file, &blank(&page, &file.card), None))
+    let mut input = blank(&page, &file.card);
+    if file.card.capture.is_none() && file.card.replaces != 0 {
+        // The office may not be allowed to read the earlier file.
+        let earlier = File::read(&page, file.card.replaces).await.ok();
+        let capture = earlier.and_then(|file| file.card.capture);
+        input.set("features", capture.unwrap_or_default().features);
+    }
+    Ok(form(&page, &file, &input, None))
 }
 
 pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) -> Reply {
     let file = File::read(&page, id).await?;
     let (mut input, files) = Input::multipart(parts).await?;
+    let mut are_stored = false;
     let result = match upload(&page, id, &mut input, files).await {
-        Ok(()) => {
-            page.submit(input.get("key"), capture(&page, &file.card, &input))
-                .await
+        Ok(refusal) => {
+            are_stored = refusal.is_none();
+            let command = capture(&page, &file.card, &input);
+            let result = page.submit(input.get("key"), command).await;
+            result.map_err(|detail| cause_of(detail, refusal))
         }
         Err(detail) => Err(detail),
     };
@@ -50,30 +61,63 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
         .known_code()
         .is_some_and(|code| code.kind() == Kind::Rejection)
     {
-        // The key is spent, and the stored images may belong to a finished round.
-        let features = input.get("features").to_owned();
-        input = blank(&page, &file.card);
-        input.set("features", features);
+        input = retry(input, blank(&page, &file.card), are_stored, &detail);
     }
     Ok((status(&detail), form(&page, &file, &input, Some(&detail))).into_response())
 }
 
+/// The form after a rejection, which spends the key. The images stay if a card rule objected to
+/// the answers, but not if they are gone or belong to a finished round.
+fn retry(mut sent: Input, mut blank: Input, are_stored: bool, detail: &ErrorDetail) -> Input {
+    let is_rule = detail.known_code() == Some(Code::CardRefused);
+    if are_stored && is_rule && sent.get("round") == blank.get("round") {
+        sent.set("key", blank.get("key").to_owned());
+        return sent;
+    }
+    blank.set("features", sent.get("features").to_owned());
+    blank
+}
+
+/// An image that is missing because its upload was refused is explained by that refusal.
+fn cause_of(detail: ErrorDetail, refusal: Option<ErrorDetail>) -> ErrorDetail {
+    let is_missing = detail.known_code() == Some(Code::ImageNotStored);
+    refusal.filter(|_| is_missing).unwrap_or(detail)
+}
+
+/// The form for the next round. It starts from the last capture, whose images the service keeps.
 fn blank(page: &Page, card: &v1::Card) -> Input {
     let (mut input, last) = (Input::default(), card.capture.clone().unwrap_or_default());
     input.set("key", page.new_key());
     input.set("round", (last.round + 1).to_string());
     input.set("features", last.features);
+    for image in &last.images {
+        let Some(position) = ImagePosition::from_code(image.position) else {
+            continue;
+        };
+        let (part, value) = match image.missing {
+            0 => ("hash", hex::encode(&image.hash)),
+            reason => ("missing", reason.to_string()),
+        };
+        input.set(&format!("{}.{part}", position.word()), value);
+    }
     input
 }
 
-/// Stores each file and notes its hash in `input`.
+/// Whether every finger that the image would show is declared missing.
+fn is_excused(input: &Input, position: ImagePosition) -> bool {
+    let fingers = position.fingers();
+    let is_missing = |finger: &ImagePosition| !input.part(&finger.word(), "missing").is_empty();
+    !fingers.is_empty() && fingers.iter().all(is_missing)
+}
+
+/// Stores each file and notes its hash in `input`. Returns the refusal if the round is closed.
 async fn upload(
     page: &Page,
     card: u64,
     input: &mut Input,
     mut files: BTreeMap<String, Bytes>,
-) -> Result<(), ErrorDetail> {
-    let (mut faults, mut failure) = (Vec::new(), None);
+) -> Result<Option<ErrorDetail>, ErrorDetail> {
+    let (mut faults, mut failure, mut refusal) = (Vec::new(), None, None);
     for position in ImagePosition::ALL {
         let name = position.word();
         let (field, content) = (format!("{name}.hash"), files.remove(&name));
@@ -82,7 +126,7 @@ async fn upload(
         if is_blank && *position <= ImagePosition::LeftLittle {
             input.set(&format!("{name}.missing"), input.get("others").to_owned());
         }
-        if content.is_some() || !input.part(&name, "missing").is_empty() {
+        if content.is_some() || is_excused(input, *position) {
             input.set(&field, "");
         }
         let Some(mut content) = content.filter(|_| failure.is_none()) else {
@@ -119,8 +163,12 @@ async fn upload(
             })
             .await;
         match result.map_err(|detail| (detail.known_code(), detail)) {
+            Ok(_) => input.set(&field, hash),
             // A repeated submission finds its round closed. Its key then gets the first outcome.
-            Ok(_) | Err((Some(Code::CardRefused), _)) => input.set(&field, hash),
+            Err((Some(Code::CardRefused), detail)) => {
+                input.set(&field, hash);
+                refusal = Some(detail);
+            }
             Err((Some(Code::InvalidFields), detail)) => faults.extend(detail.faults),
             Err((Some(Code::MessageTooLarge), _)) => {
                 faults.push(v1::FieldFault {
@@ -136,7 +184,7 @@ async fn upload(
         faults,
         ..ErrorDetail::new(Code::InvalidFields, "")
     });
-    failure.or(invalid).map_or(Ok(()), Err)
+    failure.or(invalid).map_or(Ok(refusal), Err)
 }
 
 fn capture(page: &Page, card: &v1::Card, input: &Input) -> v1::Command {
@@ -162,7 +210,35 @@ fn capture(page: &Page, card: &v1::Card, input: &Input) -> v1::Command {
     command(&page.office(), "", step)
 }
 
+/// Why the file takes no images, whatever the form says.
+fn obstacle(page: &Page, card: &v1::Card) -> Option<String> {
+    if (v1::CardState::Checked..=v1::CardState::Produced).contains(&card.state()) {
+        return Some(page.t("cards.return_first").to_owned());
+    }
+    let refusal = judge(page, card, v1::CardStep::Capture).err().flatten()?;
+    (refusal.known_code() == Some(Code::CardRefused)).then(|| page.error_text(&refusal))
+}
+
+/// The reasons for a missing print that can apply to this person today.
+fn missing_reasons(page: &Page, holder: &v1::PersonVersion) -> Vec<(String, String)> {
+    let born = holder.data.as_ref().and_then(|data| data.birth_date);
+    let born = born.and_then(|date| birth_date_from_wire(&date, "").ok());
+    let dates = born.zip(date_from_wire(&page.today(), "").ok());
+    let mut reasons = choices(page, 1.., v1::MissingReason::as_str_name);
+    if dates.is_some_and(|(born, today)| !is_small_child(born, today)) {
+        let too_young = i32::from(v1::MissingReason::TooYoung).to_string();
+        reasons.retain(|(code, _)| *code != too_young);
+    }
+    reasons
+}
+
 fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) -> Response {
+    let title = page.t("CARD_STEP_CAPTURE");
+    if let Some(text) = obstacle(page, &file.card) {
+        let body = html! { (file.subtitle(page)) p.notice.warn role="alert" { (text) } };
+        return page.render(title, body);
+    }
+    let reasons = missing_reasons(page, &file.holder);
     let error = |name: &str| {
         let fault = failure?
             .faults
@@ -172,11 +248,14 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
     };
     let body = html! {
         (file.subtitle(page))
+        @if file.card.capture.is_some() && failure.is_none() {
+            p.notice { (page.t("cards.replace_only")) }
+        }
         @if let Some(detail) = failure {
             .notice.bad role="alert" tabindex="-1" autofocus {
                 h2 { (page.t("form.problem")) }
                 @if detail.faults.is_empty() { p { (page.error_text(detail)) } }
-                @if is_temporary(detail) || !detail.faults.is_empty() { p { (page.t("cards.kept")) } }
+                p { (page.t("cards.kept")) }
             }
         }
         form.card method="post" enctype="multipart/form-data" autocomplete="off" {
@@ -186,13 +265,13 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
                 p.hint id="all-images-help" { (page.t("cards.all_files_hint")) }
                 (chooser(page, "all-images"))
             }
-            (Field::select("others", "cards.others_missing", choices(page, 1.., v1::MissingReason::as_str_name))
+            (Field::select("others", "cards.others_missing", reasons.clone())
                 .optional().hint("cards.others_missing_hint").render(page, input, None))
             @for (heading, codes) in GROUPS {
                 h2 { (page.t(heading)) }
                 .slots {
                     @for position in codes.iter().copied().filter_map(ImagePosition::from_code) {
-                        (slot(page, input, position, error(&position.word())))
+                        (slot(page, input, position, &reasons, error(&position.word())))
                         @if position == ImagePosition::Portrait { (camera(page)) (cropper(page)) }
                     }
                 }
@@ -204,10 +283,16 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
             .actions { button.button { (page.t("cards.save_images")) } }
         }
     };
-    page.render(page.t("CARD_STEP_CAPTURE"), body)
+    page.render(title, body)
 }
 
-fn slot(page: &Page, input: &Input, position: ImagePosition, error: Option<String>) -> Markup {
+fn slot(
+    page: &Page,
+    input: &Input,
+    position: ImagePosition,
+    reasons: &[(String, String)],
+    error: Option<String>,
+) -> Html {
     let (name, label) = (
         position.word(),
         page.t(&format!("IMAGE_POSITION_{}", position.label())),
@@ -230,8 +315,8 @@ fn slot(page: &Page, input: &Input, position: ImagePosition, error: Option<Strin
             @if position <= ImagePosition::LeftLittle {
                 select name={ (name) ".missing" } aria-label=(page.tf("cards.missing", &[&label])) {
                     option value="" { (page.t("cards.has_print")) }
-                    @for (code, text) in choices(page, 1.., v1::MissingReason::as_str_name) {
-                        option value=(code) selected[code == input.part(&name, "missing")] { (text) }
+                    @for (code, text) in reasons {
+                        option value=(code) selected[code.as_str() == input.part(&name, "missing")] { (text) }
                     }
                 }
             }
@@ -240,7 +325,7 @@ fn slot(page: &Page, input: &Input, position: ImagePosition, error: Option<Strin
 }
 
 /// A file field with a button in the page's language. `all-images` fills the other fields.
-pub(super) fn chooser(page: &Page, id: &str) -> Markup {
+pub(super) fn chooser(page: &Page, id: &str) -> Html {
     let is_all = id == "all-images";
     html! {
         .chooser data-unused=[is_all.then(|| page.t("cards.unused_files"))] {
@@ -253,7 +338,7 @@ pub(super) fn chooser(page: &Page, id: &str) -> Markup {
 }
 
 /// The script shows here what will be kept of the chosen photo.
-fn cropper(page: &Page) -> Markup {
+fn cropper(page: &Page) -> Html {
     html! {
         .field.cropper hidden {
             canvas.face role="img" aria-label=(page.t("cards.crop_kept")) {}
@@ -267,7 +352,7 @@ fn cropper(page: &Page) -> Markup {
 }
 
 /// The script shows this where the browser can use a camera.
-fn camera(page: &Page) -> Markup {
+fn camera(page: &Page) -> Html {
     html! {
         .camera hidden {
             video.face hidden muted playsinline {}
@@ -275,5 +360,50 @@ fn camera(page: &Page) -> Markup {
             button.button hidden type="button" { (page.t("cards.shoot")) }
             p.error hidden role="alert" { (page.t("cards.no_camera")) }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_kept_flat_image_is_dropped_with_its_last_finger() {
+        let mut input = Input::default();
+        input.set("right-thumb.missing", "2");
+        assert!(is_excused(&input, ImagePosition::RightThumb));
+        assert!(!is_excused(&input, ImagePosition::Thumbs));
+        input.set("left-thumb.missing", "2");
+        assert!(is_excused(&input, ImagePosition::Thumbs));
+        assert!(!is_excused(&input, ImagePosition::Portrait));
+    }
+
+    #[test]
+    fn a_refused_answer_keeps_the_images_of_an_open_round() {
+        let form = |key: &str, round: &str, hash: &str| {
+            let mut input = Input::default();
+            input.set("key", key);
+            input.set("round", round);
+            input.set("portrait.hash", hash);
+            input
+        };
+        let keeps = |round, are_stored, code| {
+            let (sent, blank) = (form("spent", "1", "ab"), form("new", round, ""));
+            let next = retry(sent, blank, are_stored, &ErrorDetail::new(code, ""));
+            assert_eq!(next.get("key"), "new");
+            next.get("portrait.hash") == "ab"
+        };
+        assert!(keeps("1", true, Code::CardRefused));
+        assert!(!keeps("2", true, Code::CardRefused));
+        assert!(!keeps("1", false, Code::CardRefused));
+        assert!(!keeps("1", true, Code::ImageNotStored));
+    }
+
+    #[test]
+    fn a_refused_upload_explains_only_a_missing_image() {
+        let error = |code| ErrorDetail::new(code, "");
+        let shown = |code| cause_of(error(code), Some(error(Code::CardRefused))).known_code();
+        assert_eq!(shown(Code::ImageNotStored), Some(Code::CardRefused));
+        assert_eq!(shown(Code::Overloaded), Some(Code::Overloaded));
     }
 }

@@ -3,7 +3,7 @@
 use axum::response::IntoResponse as _;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardStep as Step, ErrorDetail, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::file::{self, File, path};
 use super::{images, matching, preview, steps};
@@ -53,6 +53,7 @@ pub(super) async fn take(page: &Page, file: &File, step: Step, input: &Input) ->
         Step::Check => ["cards.pass", "cards.pass_next"],
         _ => ["cards.approve", "cards.approve_next"],
     };
+    let judged = steps::judge(page, card, step);
     let body = html! {
         (done(page))
         (file.subtitle(page))
@@ -69,7 +70,7 @@ pub(super) async fn take(page: &Page, file: &File, step: Step, input: &Input) ->
             .card { p { (file::tags(page, card)) " " (matching::tag(page, card)) } (file::facts(page, card)) }
         }
         @if images::are_visible(page, card) { .compact { (images::gallery(page, card)) } }
-        @if steps::offered(card).contains(&step) {
+        @if judged.is_ok() {
             form.card method="post" autocomplete="off" {
                 (ui::hidden("key", &key)) (ui::hidden("version", &version.to_string())) (crate::drafts::stamp(page))
                 (Field::text("reason", "cards.note").optional().render(page, input, None))
@@ -79,6 +80,8 @@ pub(super) async fn take(page: &Page, file: &File, step: Step, input: &Input) ->
                     a href={ (path(card.card)) "/steps/return" } { (page.t("CARD_STEP_RETURN")) }
                 }
             }
+        } @else if let Err(Some(refusal)) = &judged {
+            @if failure.is_none() { p.notice { (page.error_text(refusal)) } }
         } @else {
             p.notice { (page.t("cards.other_stage")) }
         }
@@ -102,7 +105,7 @@ async fn submit(page: &Page, key: &str, command: v1::Command) -> Result<v1::Acce
 }
 
 /// Confirms the decision that led to this page.
-pub(super) fn done(page: &Page) -> Markup {
+pub(super) fn done(page: &Page) -> Html {
     html! {
         @if let Ok(card) = parameter(page, "done").parse::<u64>() {
             p.notice.good role="status" { a href=(path(card)) { (page.tf("cards.decided", &[&card])) } }

@@ -31,6 +31,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
 pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) -> Reply {
     let file = File::read(&page, id).await?;
     let (mut input, files) = Input::multipart(parts).await?;
+    let had_prints = !files.is_empty();
     match deliver(&page, &file.card, &input, files).await {
         Ok(true) => Ok(ui::redirect(&path(id))),
         Ok(false) => {
@@ -48,9 +49,19 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
             if !is_temporary(&detail) {
                 input.set("key", page.new_key());
             }
-            Ok((status(&detail), form(&page, &file, &input, Some(&detail))).into_response())
+            let failure = Some((&detail, advice(&detail, had_prints)));
+            Ok((status(&detail), form(&page, &file, &input, failure)).into_response())
         }
     }
+}
+
+/// The key of the advice for another attempt, if one can succeed.
+fn advice(detail: &ErrorDetail, had_prints: bool) -> Option<&'static str> {
+    if detail.causes.iter().any(|it| it.reason == "card.serial") {
+        return Some("biometrics.check_serial");
+    }
+    let can_retry = is_temporary(detail) || detail.known_code() == Some(Code::InvalidFields);
+    (had_prints && can_retry).then_some("biometrics.choose_again")
 }
 
 /// Returns false if the file went to review instead.
@@ -77,6 +88,7 @@ async fn deliver(
         office: page.office(),
         images: images.collect(),
         reason: input.get("reason").to_owned(),
+        document: String::new(),
     };
     // A repeated submission finds the card active. Its key then gets the first outcome.
     if card.state() != v1::CardState::Active && !page.call(check).await?.matched {
@@ -106,7 +118,12 @@ fn fingers(card: &v1::Card) -> impl Iterator<Item = ImagePosition> {
         .filter(|it| *it <= ImagePosition::LeftLittle)
 }
 
-fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) -> Response {
+fn form(
+    page: &Page,
+    file: &File,
+    input: &Input,
+    failure: Option<(&ErrorDetail, Option<&str>)>,
+) -> Response {
     let label = |position: ImagePosition| page.t(&format!("IMAGE_POSITION_{}", position.label()));
     let place = |field: &str| match field {
         "serial" => page.t("cards.serial"),
@@ -121,12 +138,12 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
     };
     let body = html! {
         (file.subtitle(page))
-        @if let Some(detail) = failure {
+        @if let Some((detail, advice)) = failure {
             .notice.bad.narrow role="alert" tabindex="-1" autofocus {
                 h2 { (page.t(if detail.outcome_unknown { "form.unknown" } else { "biometrics.not_delivered" })) }
                 @if detail.faults.is_empty() { p { (page.error_text(detail)) } }
                 @for fault in &detail.faults { p { strong { (place(&fault.field)) ": " } (page.language.fault_text(detail, fault)) } }
-                p { (page.t("biometrics.choose_again")) }
+                @if let Some(advice) = advice { p { (page.tf(advice, &[&input.get("serial")])) } }
             }
         }
         (preview::render(page, file))
@@ -151,4 +168,25 @@ fn form(page: &Page, file: &File, input: &Input, failure: Option<&ErrorDetail>) 
         }
     };
     page.render(page.t("CARD_STEP_DELIVER"), body)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prints_are_asked_for_again_only_if_they_were_sent_and_can_pass() {
+        let again = Some("biometrics.choose_again");
+        for (code, had_prints, expected) in [
+            (Code::InvalidFields, true, again),
+            (Code::Overloaded, true, again),
+            (Code::InvalidFields, false, None),
+            (Code::CardRefused, true, None),
+            (Code::NotAuthorised, true, None),
+        ] {
+            assert_eq!(advice(&ErrorDetail::new(code, ""), had_prints), expected);
+        }
+        let serial = ErrorDetail::new(Code::CardRefused, "").because("card.serial", &[]);
+        assert_eq!(advice(&serial, true), Some("biometrics.check_serial"));
+    }
 }

@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_wire::cards::given;
 use banyan_wire::v1::{self, CardState as State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{OFFICES, images, matching, preview, steps};
 use crate::{Failure, Page, Reply, person, ui};
@@ -40,7 +40,7 @@ impl File {
     }
 
     /// Names the file and its holder on the pages below it.
-    pub(super) fn subtitle(&self, page: &Page) -> Markup {
+    pub(super) fn subtitle(&self, page: &Page) -> Html {
         html! {
             p.lead {
                 a href=(path(self.card.card)) { (page.tf("cards.file_number", &[&self.card.card])) }
@@ -65,6 +65,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
         p.lead { (person::link(&file.holder)) " " (tags(&page, card)) " " (matching::tag(&page, card)) }
         (progress(&page, card))
         (matching::notice(&page, card))
+        (steps::obstacle(&page, card))
         .actions {
             (steps::buttons(&page, card))
             @if stages_done(card).is_some() { (crate::documents::button(&page, "card-receipt", file.holder.person_id)) }
@@ -95,7 +96,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     Ok(page.render(&page.tf("cards.file_number", &[&id]), body))
 }
 
-pub(crate) fn tags(page: &Page, card: &v1::Card) -> Markup {
+pub(crate) fn tags(page: &Page, card: &v1::Card) -> Html {
     let state = card.state();
     let active = state == State::Active;
     html! {
@@ -128,7 +129,7 @@ pub(crate) fn stages_done(card: &v1::Card) -> Option<usize> {
     }
 }
 
-pub(crate) fn progress(page: &Page, card: &v1::Card) -> Markup {
+pub(crate) fn progress(page: &Page, card: &v1::Card) -> Html {
     html! {
         @if let Some(done) = stages_done(card) {
             ol.stages aria-label=(page.t("cards.progress")) {
@@ -147,7 +148,7 @@ pub(super) fn expiry(page: &Page, card: &v1::Card) -> String {
     }
 }
 
-pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
+pub(crate) fn facts(page: &Page, card: &v1::Card) -> Html {
     let ended = stages_done(card).is_none() && !matches!(card.state(), State::Active | State::Held);
     let expires = if ended {
         String::new()
@@ -173,6 +174,12 @@ pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
             ),
         ),
         (
+            page.t("cards.objection"),
+            given(card.objection())
+                .map(|it| page.t(it.as_str_name()).to_owned())
+                .unwrap_or_default(),
+        ),
+        (
             page.t("cards.due"),
             ui::date(stages_done(card).and(card.due.as_ref())),
         ),
@@ -194,7 +201,7 @@ pub(crate) fn facts(page: &Page, card: &v1::Card) -> Markup {
     ])
 }
 
-pub(super) fn event(page: &Page, event: &v1::CardEvent) -> Markup {
+pub(super) fn event(page: &Page, event: &v1::CardEvent) -> Html {
     // Biometric steps mostly leave the state as it is, so they have titles of their own.
     let title = event
         .provenance

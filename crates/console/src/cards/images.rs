@@ -7,7 +7,7 @@ use axum::response::IntoResponse as _;
 use banyan_domain::Role;
 use banyan_service::pipeline::erased::spawn_blocking;
 use banyan_wire::v1::{self, ImagePosition};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::Semaphore;
 
 use super::file::{File, path, stages_done};
@@ -30,12 +30,12 @@ fn source(card: &v1::Card, position: ImagePosition) -> String {
     )
 }
 
-pub(super) fn element(page: &Page, card: &v1::Card, position: ImagePosition) -> Markup {
+pub(super) fn element(page: &Page, card: &v1::Card, position: ImagePosition) -> Html {
     html! { img src=(source(card, position)) alt=(page.tf("cards.image_of", &[&page.t(position.as_str_name())])); }
 }
 
 /// The file's portrait, if it has one that this caller may see.
-pub(crate) fn portrait(page: &Page, card: &v1::Card) -> Option<Markup> {
+pub(crate) fn portrait(page: &Page, card: &v1::Card) -> Option<Html> {
     let mut images = card.capture.iter().flat_map(|it| &it.images);
     let position = ImagePosition::Portrait;
     (are_visible(page, card) && images.any(|it| it.position() == position)).then(|| {
@@ -43,7 +43,7 @@ pub(crate) fn portrait(page: &Page, card: &v1::Card) -> Option<Markup> {
     })
 }
 
-pub(super) fn gallery(page: &Page, card: &v1::Card) -> Markup {
+pub(super) fn gallery(page: &Page, card: &v1::Card) -> Html {
     let mut images = card.capture.clone().unwrap_or_default().images;
     images.sort_by_key(|image| image.position);
     html! {

@@ -2,7 +2,7 @@
 
 use banyan_domain::Role;
 use banyan_wire::v1::{self, MatchingMode, Screening};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::file::path;
 use super::queue::tabs;
@@ -48,7 +48,7 @@ pub(super) async fn status(page: Page) -> Reply {
     Ok(page.render(page.t("biometrics.matcher"), body))
 }
 
-pub(super) fn tag(page: &Page, card: &v1::Card) -> Markup {
+pub(super) fn tag(page: &Page, card: &v1::Card) -> Html {
     let state = card.screening();
     html! {
         @if state == Screening::Review && card.stop_confirmed {
@@ -60,7 +60,7 @@ pub(super) fn tag(page: &Page, card: &v1::Card) -> Markup {
 }
 
 /// Explains why a file cannot advance.
-pub(super) fn notice(page: &Page, card: &v1::Card) -> Markup {
+pub(super) fn notice(page: &Page, card: &v1::Card) -> Html {
     html! {
         @if card.screening() == Screening::Waiting {
             p.notice { (page.t("biometrics.file_waits")) " " a href="/console/cards/matcher" { (page.t("biometrics.matcher_status")) } }

@@ -3,13 +3,13 @@
 use banyan_domain::units::PlaceOf;
 use banyan_domain::{BirthDate, PersonField, cards::is_small_child};
 use banyan_wire::v1::{self, ImagePosition};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::file::{File, expiry};
 use super::images;
 use crate::{Page, person, ui};
 
-pub(super) fn render(page: &Page, File { card, holder }: &File) -> Markup {
+pub(super) fn render(page: &Page, File { card, holder }: &File) -> Html {
     let printed = card.printed.clone().unwrap_or_else(|| {
         let data = holder.data.clone().unwrap_or_default();
         v1::PrintedCard {

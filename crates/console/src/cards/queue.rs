@@ -1,7 +1,7 @@
 //! The queues of applications, earliest deadline first, and of cards that expire.
 
 use banyan_wire::v1::{self, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{OFFICES, decision, file, matching, steps};
 use crate::queue::{self, PAGE_SIZE, parameter};
@@ -64,7 +64,7 @@ fn first(page: &Page, work: &Work) -> Option<String> {
     ))
 }
 
-fn row(page: &Page, holder: &v1::PersonVersion, item: &v1::WorkItem) -> Option<Markup> {
+fn row(page: &Page, holder: &v1::PersonVersion, item: &v1::WorkItem) -> Option<Html> {
     let card = item.card.as_ref()?;
     let is_active = card.state() == v1::CardState::Active;
     let date = if is_active { card.expires } else { card.due };
@@ -96,7 +96,7 @@ fn row(page: &Page, holder: &v1::PersonVersion, item: &v1::WorkItem) -> Option<M
 }
 
 /// Links to the other card pages.
-pub(super) fn tabs(page: &Page) -> Markup {
+pub(super) fn tabs(page: &Page) -> Html {
     let others = [
         ("cards.queues", "/console/cards"),
         ("cards.campaign", "/console/cards/campaign"),

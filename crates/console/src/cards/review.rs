@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_wire::cards::given;
 use banyan_wire::v1::{self, BiometricFinding, FindingKind, ImagePosition, ReviewDecision};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::file::{self, File, path};
 use crate::counter::duplicates::side_by_side;
@@ -78,7 +78,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     Ok(page.render(page.t("biometrics.review"), body))
 }
 
-fn table(page: &Page, findings: &[BiometricFinding], shown: usize) -> Markup {
+fn table(page: &Page, findings: &[BiometricFinding], shown: usize) -> Html {
     let heads = [
         "biometrics.finding",
         "biometrics.compared",
@@ -105,7 +105,7 @@ fn table(page: &Page, findings: &[BiometricFinding], shown: usize) -> Markup {
     )
 }
 
-fn portraits(page: &Page, sides: &[(&File, u32)]) -> Markup {
+fn portraits(page: &Page, sides: &[(&File, u32)]) -> Html {
     html! {
         .grid {
             @for (side, heading) in sides.iter().zip(["biometrics.this_file", "biometrics.compared"]) {
@@ -124,7 +124,7 @@ fn portraits(page: &Page, sides: &[(&File, u32)]) -> Markup {
 }
 
 /// An image of the capture that was compared, which may not be the file's latest.
-fn image(page: &Page, (File { card, .. }, round): (&File, u32), position: ImagePosition) -> Markup {
+fn image(page: &Page, (File { card, .. }, round): (&File, u32), position: ImagePosition) -> Html {
     let mut captures = card
         .capture
         .iter()
@@ -149,7 +149,7 @@ fn image(page: &Page, (File { card, .. }, round): (&File, u32), position: ImageP
     }
 }
 
-fn decisions(page: &Page, findings: &[BiometricFinding], card: &v1::Card) -> Markup {
+fn decisions(page: &Page, findings: &[BiometricFinding], card: &v1::Card) -> Html {
     let (id, version) = (card.card, card.version);
     let open: Vec<_> = findings.iter().filter(|it| is_open(it)).collect();
     html! {

@@ -3,7 +3,7 @@
 use banyan_card::is_garbled_qr;
 use banyan_card::scan::{self, Scan};
 use banyan_wire::v1::{self, CardValidity as Validity};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{file, images};
 use crate::{Page, person, ui};
@@ -24,7 +24,7 @@ pub(crate) fn pin(text: &str) -> Option<String> {
 }
 
 /// Whether the card is valid, and whose it is. `None` if the text is no scan.
-pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Markup> {
+pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Html> {
     let unchecked = |why: &str| banner(page, "warn", "verdict.unchecked", html! { p { (why) } });
     let Ok(scan) = scan::parse(text) else {
         let why = if is_garbled_qr(text) {
@@ -34,7 +34,7 @@ pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Markup> {
         };
         return is_scan(text).then(|| unchecked(page.t(why)));
     };
-    let (verdict, file) = match request(&scan, page.purpose()) {
+    let (verdict, file) = match request(&scan, text, page.purpose()) {
         _ if is_garbled_qr(text) => (unchecked(page.t("verdict.garbled")), 0),
         None => (unchecked(page.t("verdict.no_serial")), 0),
         Some(request) => match page.call(request).await {
@@ -54,7 +54,7 @@ pub(crate) async fn verdict(page: &Page, text: &str) -> Option<Markup> {
 }
 
 /// `None` if the scan names only a person, for whom the service would judge their latest card.
-fn request(scan: &Scan, purpose: String) -> Option<v1::GetCardStatusRequest> {
+fn request(scan: &Scan, text: &str, purpose: String) -> Option<v1::GetCardStatusRequest> {
     let mut request = v1::GetCardStatusRequest {
         pin: scan.pin.clone(),
         serial: scan.serial.unwrap_or(0),
@@ -75,11 +75,14 @@ fn request(scan: &Scan, purpose: String) -> Option<v1::GetCardStatusRequest> {
             .birth
             .map(|it| date(it.year.into(), it.month.zip(it.day).unwrap_or_default()));
         request.full_name.clone_from(&it.name);
+        request.residence.clone_from(&it.residence);
         request.set_sex(match it.sex {
             Some(banyan_card::Sex::Male) => v1::Sex::Male,
             Some(banyan_card::Sex::Female) => v1::Sex::Female,
             _ => v1::Sex::Unspecified,
         });
+    } else {
+        text.clone_into(&mut request.mrz);
     }
     (request.serial != 0 || request.issued.is_some()).then_some(request)
 }
@@ -88,8 +91,16 @@ fn request(scan: &Scan, purpose: String) -> Option<v1::GetCardStatusRequest> {
 fn wording(status: &v1::GetCardStatusResponse, has_serial: bool) -> [&'static str; 3] {
     match status.validity() {
         Validity::Valid if status.outdated => ["warn", "verdict.valid", "verdict.outdated"],
+        Validity::Valid if status.holder_matches && status.residence_unconfirmed => [
+            "warn",
+            "verdict.address_unconfirmed",
+            "verdict.compare_address",
+        ],
+        Validity::Valid if status.holder_matches && status.residence_matches => {
+            ["good", "verdict.valid", "verdict.all_match"]
+        }
         Validity::Valid if status.holder_matches => ["good", "verdict.valid", "verdict.face"],
-        Validity::Valid => ["good", "verdict.valid", "verdict.compare"],
+        Validity::Valid => ["warn", "verdict.number_valid", "verdict.compare"],
         Validity::Unknown if !has_serial => ["bad", "verdict.unknown", "verdict.not_imported"],
         _ if status.scan_garbled => ["warn", "verdict.unchecked", "verdict.garbled"],
         _ if status.holder_differs => ["bad", "verdict.invalid", "verdict.differs"],
@@ -97,7 +108,7 @@ fn wording(status: &v1::GetCardStatusResponse, has_serial: bool) -> [&'static st
     }
 }
 
-fn judge(page: &Page, scan: &Scan, status: &v1::GetCardStatusResponse) -> Markup {
+fn judge(page: &Page, scan: &Scan, status: &v1::GetCardStatusResponse) -> Html {
     page.saw(status.as_of.as_ref());
     let [tone, heading, why] = wording(status, scan.serial.is_some());
     let is_dated = matches!(status.validity(), Validity::Valid | Validity::Expired);
@@ -129,12 +140,12 @@ fn judge(page: &Page, scan: &Scan, status: &v1::GetCardStatusResponse) -> Markup
     banner(page, tone, heading, content)
 }
 
-fn banner(page: &Page, tone: &str, heading: &str, content: Markup) -> Markup {
+fn banner(page: &Page, tone: &str, heading: &str, content: Html) -> Html {
     html! { .verdict.(tone) role="alert" { h2 { (page.t(heading)) } (content) } }
 }
 
 /// The person whose number is on the card, with nothing that could pass for a second verdict.
-async fn holder(page: &Page, pin: String, card: u64) -> Option<Markup> {
+async fn holder(page: &Page, pin: String, card: u64) -> Option<Html> {
     let holder = page.look_up(&pin).await.ok()??;
     let has_other_number = holder.pin != pin;
     let (is_ours, mut scanned) = (holder.withheld.is_empty(), None);
@@ -192,6 +203,7 @@ mod tests {
         for validity in (1..).map_while(|code| Validity::try_from(code).ok()) {
             let status = v1::GetCardStatusResponse {
                 validity: validity.into(),
+                holder_matches: validity == Validity::Valid,
                 ..Default::default()
             };
             let [tone, _, why] = wording(&status, true);
@@ -199,6 +211,21 @@ mod tests {
             assert_eq!(tone == "bad", validity != Validity::Valid);
             assert!(Language::Vietnamese.find(why).is_some(), "{why}");
         }
+    }
+
+    #[test]
+    fn a_card_whose_holder_was_not_compared_is_not_green() {
+        let status = v1::GetCardStatusResponse {
+            validity: Validity::Valid.into(),
+            ..Default::default()
+        };
+        assert_eq!(wording(&status, true)[0], "warn");
+        let status = v1::GetCardStatusResponse {
+            holder_matches: true,
+            residence_unconfirmed: true,
+            ..status
+        };
+        assert_eq!(wording(&status, true)[0], "warn");
     }
 
     #[test]
@@ -211,8 +238,13 @@ mod tests {
         );
         assert!(!is_scan("Lê|Văn|Mẫu"));
         let mut scan = scan::parse(text).unwrap();
-        assert!(request(&scan, String::new()).unwrap().issued.is_some());
+        assert!(
+            request(&scan, text, String::new())
+                .unwrap()
+                .issued
+                .is_some()
+        );
         scan.holder = None;
-        assert!(request(&scan, String::new()).is_none());
+        assert!(request(&scan, text, String::new()).is_none());
     }
 }

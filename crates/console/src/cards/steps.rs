@@ -1,44 +1,57 @@
 //! The forms for an application and its later steps.
 
 use axum::extract::Path;
-use banyan_domain::Role;
+use banyan_domain::engine::Feature;
+use banyan_domain::{CommandName as Name, Role, Submitters};
+use banyan_wire::errors::Code;
 use banyan_wire::v1::command::Kind;
-use banyan_wire::v1::{self, CardState as State, CardStep as Step, DocumentKind, Screening};
-use maud::{Markup, html};
+use banyan_wire::v1::{
+    self, CardState as State, CardStep as Step, DocumentKind, ErrorDetail, Screening,
+};
+use maud::{Html, html};
 
 use super::file::{File, path};
 use super::{OFFICES, decision, ground, preview};
+use crate::counter::jobs::Offers;
 use crate::form::{Field, Form, choices};
 use crate::{Failure, Input, Page, Reply, ui};
 
 const PREFIX: &str = "CARD_STEP_";
 
-/// The steps to offer. The state machine decides whether one is allowed.
-pub(super) fn offered(card: &v1::Card) -> &'static [Step] {
-    use Step::{
-        Approve, Capture, Check, Deliver, Hold, Reject, Release, ReportLost, Return, Revoke, Spoil,
-        Withdraw,
-    };
-    match card.state() {
-        State::Received => &[Capture, Withdraw, Reject],
-        State::Captured => &[Check, Capture, Return, Withdraw, Reject],
-        State::Returned => &[Capture, Check, Withdraw, Reject],
-        State::Checked => &[Approve, Return, Withdraw, Reject],
-        State::Approved => &[Return, Withdraw, Reject],
-        State::Printing => &[Spoil, Return, Withdraw, Reject],
-        State::Produced => &[Deliver, Spoil, Return, Withdraw, Reject],
-        State::Active => &[ReportLost, Hold, Revoke],
-        State::Held => &[Release, Revoke],
-        _ if card.on_hold => &[Release],
-        _ => &[],
-    }
+/// The steps that have a page, in the order of their buttons.
+const STEPS: [(Step, Name); 15] = [
+    (Step::Capture, Name::CaptureCard),
+    (Step::Check, Name::CheckCard),
+    (Step::Approve, Name::ApproveCard),
+    (Step::Deliver, Name::DeliverCard),
+    (Step::Spoil, Name::SpoilCard),
+    (Step::Return, Name::ReturnCard),
+    (Step::Withdraw, Name::WithdrawCard),
+    (Step::Reject, Name::RejectCard),
+    (Step::ReportLost, Name::ReportCardLost),
+    (Step::Hold, Name::HoldCard),
+    (Step::Release, Name::ReleaseCard),
+    (Step::Revoke, Name::RevokeCard),
+    (Step::Clear, Name::ClearFindings),
+    (Step::Confirm, Name::ConfirmFindings),
+    (Step::Resolve, Name::ResolveFindings),
+];
+
+fn command_name(step: Step) -> Option<Name> {
+    let (_, name) = STEPS.into_iter().find(|(known, _)| *known == step)?;
+    Some(name)
 }
 
-fn is_centre_only(step: Step) -> bool {
-    matches!(
-        step,
-        Step::Approve | Step::Reject | Step::Revoke | Step::Clear | Step::Confirm | Step::Resolve
-    )
+/// Asks the service about one step. The error is its refusal, unless the service could not tell.
+pub(super) fn judge(page: &Page, card: &v1::Card, step: Step) -> Result<(), Option<ErrorDetail>> {
+    let Some(name) = command_name(step) else {
+        return Err(None);
+    };
+    let offers = Offers::on_card(page, card, &[name]);
+    match offers.allows(name.label()) {
+        true => Ok(()),
+        false => Err(offers.refusal(name.label())),
+    }
 }
 
 fn needs_decision(step: Step) -> bool {
@@ -57,21 +70,15 @@ fn target(card: &v1::Card, step: Step) -> String {
     }
 }
 
-fn may_take(page: &Page, card: &v1::Card, step: Step) -> bool {
-    let waits = matches!(step, Step::Approve | Step::Deliver)
-        && matches!(card.screening(), Screening::Waiting | Screening::Review);
-    let is_own = step == Step::Approve && card.captured_by == page.actor().principal.as_str();
-    !waits && !is_own && (page.actor().role == Role::Centre || !is_centre_only(step))
-}
-
+/// The step that usually comes next, which the pages put first.
 fn advancing(card: &v1::Card) -> Option<Step> {
-    let first = offered(card).first().copied();
-    first.filter(|it| {
-        matches!(
-            it,
-            Step::Capture | Step::Check | Step::Approve | Step::Deliver
-        )
-    })
+    match card.state() {
+        State::Received | State::Returned => Some(Step::Capture),
+        State::Captured => Some(Step::Check),
+        State::Checked => Some(Step::Approve),
+        State::Produced => Some(Step::Deliver),
+        _ => None,
+    }
 }
 
 /// The message key and path of the step by which this officer can advance a file.
@@ -86,13 +93,31 @@ pub(super) fn next(page: &Page, card: &v1::Card) -> Option<(&'static str, String
             format!("{}/review", path(card.stopped_by)),
         ));
     }
-    let step = advancing(card).filter(|it| may_take(page, card, *it))?;
+    let step = advancing(card).filter(|step| judge(page, card, *step).is_ok())?;
     Some((step.as_str_name(), target(card, step)))
 }
 
-pub(super) fn buttons(page: &Page, card: &v1::Card) -> Markup {
+/// Says which card rule keeps this officer from the usual step. The matcher has its own notice.
+pub(super) fn obstacle(page: &Page, card: &v1::Card) -> Html {
+    let is_matching = matches!(card.screening(), Screening::Waiting | Screening::Review);
+    let step = advancing(card).filter(|_| !is_matching);
+    let refusal = step.and_then(|step| judge(page, card, step).err().flatten());
     html! {
-        @for step in offered(card).iter().copied().filter(|it| may_take(page, card, *it)) {
+        @if let Some(refusal) = refusal.filter(|it| it.known_code() == Some(Code::CardRefused)) {
+            p.notice { (page.error_text(&refusal)) }
+        }
+    }
+}
+
+pub(super) fn buttons(page: &Page, card: &v1::Card) -> Html {
+    let offers = Offers::on_card(page, card, &STEPS.map(|(_, name)| name));
+    let allowed = STEPS
+        .into_iter()
+        .filter(|(_, name)| offers.allows(name.label()));
+    let mut steps = Vec::from_iter(allowed.map(|(step, _)| step));
+    steps.sort_by_key(|step| Some(*step) != advancing(card));
+    html! {
+        @for step in steps {
             a.button.secondary[Some(step) != advancing(card)] href=(target(card, step)) { (page.t(step.as_str_name())) }
         }
         @if card.state() == State::Lost {
@@ -166,29 +191,29 @@ pub(super) async fn apply(page: Page, mut input: Input) -> Reply {
     Ok(ui::redirect(&path(accepted.card.unwrap_or_default().card)))
 }
 
+/// The choice of what the applicant is told about a return or rejection.
+fn objection(page: &Page, step: Step) -> Option<Field> {
+    let is_asked = matches!(step, Step::Return | Step::Reject)
+        && page.service().enables(Feature::CardObjections);
+    is_asked.then(|| {
+        let kinds = choices(page, 1.., v1::CardObjection::as_str_name);
+        Field::select("objection", "cards.objection", kinds)
+            .optional()
+            .hint("cards.objection_hint")
+    })
+}
+
 pub(super) async fn take(
     page: Page,
     Path((id, name)): Path<(u64, String)>,
     mut input: Input,
 ) -> Reply {
     let step = Step::from_str_name(&format!("{PREFIX}{}", name.to_uppercase()));
-    let has_form = |step: &Step| {
-        !matches!(
-            step,
-            Step::Unspecified
-                | Step::Apply
-                | Step::Capture
-                | Step::Lease
-                | Step::Produce
-                | Step::RecordScreening
-                | Step::RecordLateHits
-                | Step::RecordHolderCheck
-                | Step::Import
-                | Step::RemoveImport
-        )
-    };
-    let step = step.filter(has_form).ok_or(Failure::NotFound)?;
-    if is_centre_only(step) {
+    let step = step
+        .filter(|step| *step != Step::Capture)
+        .ok_or(Failure::NotFound)?;
+    let submitted = command_name(step).ok_or(Failure::NotFound)?;
+    if submitted.metadata().submitters == Submitters::Centre {
         page.require(&["centre"])?;
     }
     let file = File::read(&page, id).await?;
@@ -204,6 +229,7 @@ pub(super) async fn take(
     if needs_decision(step) {
         fields.push(Field::text("document", "cards.decision_number"));
     }
+    fields.extend(objection(&page, step));
     fields.push(match step {
         Step::Return | Step::Reject | Step::Spoil | Step::Hold | Step::Revoke => {
             Field::textarea("reason", "field.reason")
@@ -229,6 +255,7 @@ pub(super) async fn take(
         expected_version: input.number("version"),
         serial: input.digits("serial").parse().unwrap_or(0),
         reason: input.get("reason").to_owned(),
+        objection: input.number("objection"),
         ..Default::default()
     };
     let command = command(&page.office(), input.get("document"), taken);

@@ -1,14 +1,57 @@
 //! Whether writes work, and each health condition with what to do about it.
 
+use banyan_service::cluster::health::Check;
 use banyan_wire::conditions::severity_of;
 use banyan_wire::v1::{GetOverviewResponse as Overview, HealthCondition, Severity, StatusResponse};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::history::duration;
 use super::status::{EXPIRY_WARNING_MS, View, is_voter, site_title};
 use crate::{Page, ui};
 
-pub(super) fn writes(page: &Page, view: &View) -> Markup {
+/// The leader reports these about the member that their detail names.
+const OF_MEMBERS: [Check; 5] = [
+    Check::MEMBER_SILENT,
+    Check::MEMBER_DIVERGED,
+    Check::MEMBER_ROLLED_BACK,
+    Check::MEMBER_SITE_UNKNOWN,
+    Check::VOTER_STALLED,
+];
+/// The leader reports these about the whole cluster.
+const OF_CLUSTER: [Check; 10] = [
+    Check::SURVIVAL_AT_RISK,
+    Check::SURVIVAL_UNKNOWN,
+    Check::SERVICE_STOPPED,
+    Check::BACKUPS_STOPPED,
+    Check::BACKUPS_MISSING,
+    Check::LINK_BROKEN,
+    Check::STORE_NOT_SHARED,
+    Check::KEYS_DIFFER,
+    Check::VOTER_DISKS_LOW,
+    Check::SUBSCRIPTIONS_ENDING,
+];
+
+/// Whether a condition is about the node that reports it.
+pub(super) fn is_own(name: &str) -> bool {
+    OF_MEMBERS
+        .iter()
+        .chain(&OF_CLUSTER)
+        .all(|it| it.name != name)
+}
+
+/// The nodes that conditions of one name are about. Empty for the whole cluster.
+fn affected(reporter: &str, same: &[HealthCondition]) -> String {
+    let name = &same[0].name;
+    if is_own(name) {
+        reporter.to_owned()
+    } else if OF_MEMBERS.iter().any(|it| name == it.name) {
+        ui::join(", ", same.iter().map(|it| &it.detail))
+    } else {
+        String::new()
+    }
+}
+
+pub(super) fn writes(page: &Page, view: &View) -> Html {
     let cause = view
         .remote
         .as_ref()
@@ -69,7 +112,7 @@ pub(super) fn writes(page: &Page, view: &View) -> Markup {
     }
 }
 
-pub(super) fn conditions(page: &Page, view: &View) -> Markup {
+pub(super) fn conditions(page: &Page, view: &View) -> Html {
     let asked = Vec::from_iter(view.reports());
     let is_asked = |id| asked.iter().any(|(node, _)| node.node_id == id);
     html! {
@@ -89,14 +132,15 @@ fn notices(
     conditions: &[HealthCondition],
     at_voter: bool,
     asked: Option<(&StatusResponse, &Overview)>,
-) -> Markup {
+) -> Html {
     html! {
         // Certificates have one condition each, and one text for all.
         @for same in conditions.chunk_by(|a, b| a.name == b.name) {
             @let first = &same[0];
             @let is_critical = severity_of(first, at_voter) == Severity::Critical;
+            @let nodes = affected(node, same);
             .notice.(if is_critical { "bad" } else { "warn" }) {
-                strong { (node) ": " (page.label("health_check", &first.name)) }
+                strong { @if !nodes.is_empty() { (nodes) ": " } (page.label("health_check", &first.name)) }
                 div { (advice(page, asked, same)) }
             }
         }
@@ -107,7 +151,7 @@ fn advice(
     page: &Page,
     asked: Option<(&StatusResponse, &Overview)>,
     same: &[HealthCondition],
-) -> Markup {
+) -> Html {
     let HealthCondition { name, message, .. } = &same[0];
     let details = ui::join(", ", same.iter().map(|it| &it.detail));
     let argument = asked.and_then(|(node, overview)| {
@@ -139,6 +183,26 @@ fn advice(
 }
 
 /// Quotes an error of the operating system, a store or a newer release.
-pub(super) fn diagnosis(page: &Page, text: &str) -> Markup {
+pub(super) fn diagnosis(page: &Page, text: &str) -> Html {
     html! { @if !text.is_empty() { div { small { (page.t("cluster.diagnosis")) " " samp lang="en" { (text) } } } } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_alert_names_the_affected_node_and_not_its_reporter() {
+        let about = |check: Check| {
+            let same = ["da-nang-1", "da-nang-2"].map(|detail| HealthCondition {
+                name: check.name.to_owned(),
+                detail: detail.to_owned(),
+                ..Default::default()
+            });
+            affected("central-1", &same)
+        };
+        assert_eq!(about(Check::MEMBER_SILENT), "da-nang-1, da-nang-2");
+        assert_eq!(about(Check::SURVIVAL_AT_RISK), "");
+        assert_eq!(about(Check::DISK_LOW), "central-1");
+    }
 }

@@ -2,7 +2,7 @@
 
 use banyan_topology::survival::majority;
 use banyan_wire::v1::{Certainty, ClusterService, DrillSummary, MemberStatus, Stop};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::alerts::diagnosis;
 use super::forecast;
@@ -117,7 +117,7 @@ fn drills(page: &Page, view: &View) -> Vec<Drill> {
     drills
 }
 
-async fn plans(page: &Page, view: &View) -> Markup {
+async fn plans(page: &Page, view: &View) -> Html {
     let voters = Vec::from_iter(view.status.members.iter().filter(|it| is_voter(it)));
     let (total, needed) = (voters.len(), majority(voters.len()));
     let running = voters
@@ -176,7 +176,7 @@ async fn plans(page: &Page, view: &View) -> Markup {
     html! { @for row in rows { (row) } }
 }
 
-fn report(page: &Page, report: &DrillSummary) -> Markup {
+fn report(page: &Page, report: &DrillSummary) -> Html {
     let readable = !report.scenario.is_empty();
     let result = match (readable, report.passed) {
         (false, _) => "cluster.unreadable",

@@ -2,13 +2,13 @@
 
 use banyan_wire::forecast::word;
 use banyan_wire::v1::{Certainty, GetOverviewRequest, Stop};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::alerts::diagnosis;
 use super::status::{LEADER_TIMEOUT, View, site_title};
 use crate::{Page, ui};
 
-pub(super) fn render(page: &Page, view: &View) -> Markup {
+pub(super) fn render(page: &Page, view: &View) -> Html {
     let Some(forecast) = &view.status.forecast else {
         return html! {};
     };
@@ -33,7 +33,7 @@ pub(super) fn render(page: &Page, view: &View) -> Markup {
     html! { h2 id="forecast" { (title) } (ui::table(title, &heads.map(|key| page.t(key)), rows)) }
 }
 
-fn stops(page: &Page, stops: &[Stop]) -> Markup {
+fn stops(page: &Page, stops: &[Stop]) -> Html {
     html! {
         @for stop in stops {
             @let is_grave = stop.certainty() == Certainty::Certain && !stop.by_design;

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use banyan_wire::v1::ClusterEvent;
-use maud::{Markup, html};
+use maud::{Html, html};
 
+use super::alerts::is_own;
 use super::status::View;
 use crate::{Page, ui};
 
@@ -17,7 +18,7 @@ const SECTIONS: [(&str, &str); 5] = [
     ("job-runs", "cluster.job_runs"),
 ];
 
-pub(super) fn render(page: &Page, view: &View, all: bool) -> Markup {
+pub(super) fn render(page: &Page, view: &View, all: bool) -> Html {
     let is_learner = view.status.role == "learner";
     let events = &view.local.events;
     // Without the other voters' reports, this node's own loss of the leader is all that is known.
@@ -66,7 +67,7 @@ pub(super) fn render(page: &Page, view: &View, all: bool) -> Markup {
     }
 }
 
-fn entry(page: &Page, event: &ClusterEvent) -> Markup {
+fn entry(page: &Page, event: &ClusterEvent) -> Html {
     let subject = match event.kind.as_str() {
         "outage" | "alert" => page.label("health_check", &event.subject),
         "job_done" | "job_failed" => page.label("background", &event.subject),
@@ -74,7 +75,8 @@ fn entry(page: &Page, event: &ClusterEvent) -> Markup {
     };
     html! {
         p.event {
-            (page.tf(&format!("cluster_event.{}", event.kind), &[&event.node, &subject, &event.term]))
+            @if event.kind == "alert" && !is_own(&event.subject) { (subject) }
+            @else { (page.tf(&format!("cluster_event.{}", event.kind), &[&event.node, &subject, &event.term])) }
             small.muted {
                 (ui::exact_time(event.began_ms))
                 @if event.ended_ms == 0 { " · " strong { (page.t("cluster.ongoing")) } }

@@ -6,7 +6,7 @@ use axum::response::IntoResponse as _;
 use banyan_wire::v1::{
     self, ErrorDetail, GetOverviewResponse as Overview, MemberStatus, StatusResponse,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{alerts, forecast, history};
 use crate::{Input, Page, Reply, ui};
@@ -97,7 +97,7 @@ impl View {
             .filter_map(|it| Some((it.status.as_ref()?, it)))
     }
 
-    pub(super) fn warning(&self, page: &Page) -> Markup {
+    pub(super) fn warning(&self, page: &Page) -> Html {
         let key = if self.status.role == "learner" {
             "cluster.at_learner"
         } else {
@@ -147,7 +147,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     Ok((hint, page.render(page.t("cluster.title"), body)).into_response())
 }
 
-fn headline(page: &Page, view: &View) -> Markup {
+fn headline(page: &Page, view: &View) -> Html {
     let (status, known, unknown) = (&view.status, view.is_leaders(), page.t("cluster.unknown"));
     let leader = status
         .members
@@ -193,7 +193,7 @@ fn headline(page: &Page, view: &View) -> Markup {
     }
 }
 
-fn member(page: &Page, view: &View, member: &MemberStatus) -> Markup {
+fn member(page: &Page, view: &View, member: &MemberStatus) -> Html {
     let leads = view.is_leaders() && member.node_id == view.status.node_id;
     let lag = view
         .status
@@ -221,7 +221,7 @@ fn member(page: &Page, view: &View, member: &MemberStatus) -> Markup {
     }
 }
 
-fn jobs(page: &Page, view: &View) -> Markup {
+fn jobs(page: &Page, view: &View) -> Html {
     let heads = [
         "cluster.job",
         "cluster.node",
@@ -248,7 +248,7 @@ fn jobs(page: &Page, view: &View) -> Markup {
     ui::table(page.t("cluster.jobs"), &heads, rows)
 }
 
-fn certificates(page: &Page, view: &View) -> Markup {
+fn certificates(page: &Page, view: &View) -> Html {
     let files = view
         .local
         .certificates

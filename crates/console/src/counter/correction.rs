@@ -3,6 +3,7 @@
 //! The command replaces the whole record, and names the version that it expects. So the form applies
 //! only the edited items to the latest version, and shows what others have changed meanwhile.
 
+pub(crate) mod linked_name;
 mod registered;
 
 use axum::extract::Path;
@@ -11,7 +12,7 @@ use banyan_domain::{CommandName, DocumentKind, FIELDS, FieldInfo, FindingCode, P
 use banyan_wire::errors::Code;
 use banyan_wire::person::Entry;
 use banyan_wire::v1::{self, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::registered::Chosen;
 use super::{OFFICES, events, history, person_form, relatives, requests};
@@ -82,7 +83,6 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     }
     Box::pin(relatives::look_up(&page, &mut input, false)).await?;
     let after = corrected(&before, &input, &entries, chosen);
-    let is_unchanged = is_same(&before, &after) && chosen.relation(&input).is_none();
     let mut fields = Vec::from(["pin", OPENED, EXPECTED, relatives::FOUND].map(Field::hidden));
     fields.extend(
         entries
@@ -104,11 +104,11 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     let head = Box::pin(chosen.notice(&page, &before)).await;
     let form = Form::new(TITLE, fields)
         .intro(html! { (about) (head) (meanwhile) @if !parents.is_empty() { p.notice { (page.t("civil.wrong_parent")) } } p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
-        .review_note(html! { (history::differences(&page, &before, &after)) (person_form::name_warnings(&page, &input)) })
-        .refuse_if(!is_review && !input.checked(CONFIRMS) && is_unchanged, "civil.unchanged");
+        .review_note(person_form::name_warnings(&page, &input));
     let command = command(&input, &after, &entries, chosen);
     let accepted = Box::pin(form.run(&page, &input, command)).await?;
-    let done = if is_unchanged { "civil.check" } else { TITLE };
+    let is_check = entries.is_empty() && chosen.is_empty();
+    let done = if is_check { "civil.check" } else { TITLE };
     Ok(Box::pin(events::saved(&page, &input, done, &accepted)).await)
 }
 
@@ -202,7 +202,7 @@ fn meanwhile(
     opened: &v1::PersonVersion,
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
-) -> Markup {
+) -> Html {
     let changes = history::differences(page, opened, before);
     let [first, theirs, ours] = [opened, before, after].map(filled);
     let is_replaced = |entry: Entry| {
@@ -214,7 +214,7 @@ fn meanwhile(
     let replaced = ui::join(", ", replaced.map(|it| label(page, it)));
     let source = before.provenance.clone().unwrap_or_default();
     html! {
-        @if !changes.0.is_empty() {
+        @if !ui::is_empty(&changes) {
             .notice.bad[!replaced.is_empty()] #meanwhile {
                 h2 { (page.t("civil.meanwhile")) }
                 p { (ui::join(" · ", [page.label("command", &source.command), &source.principal, &ui::time(source.time_ms)])) }
@@ -223,14 +223,6 @@ fn meanwhile(
             }
         }
     }
-}
-
-/// Compares the data as the registry would store it, whatever its Unicode form.
-fn is_same(before: &v1::PersonVersion, after: &v1::PersonVersion) -> bool {
-    let stored = |it: &v1::PersonVersion| {
-        banyan_wire::person::person_data_from_wire(it.data.as_ref()?, "").ok()
-    };
-    stored(before) == stored(after)
 }
 
 /// A version of the record with this key. After a merge, the form's number names another record.
@@ -287,7 +279,7 @@ fn choose(
     input: &Input,
     subject: &v1::PersonVersion,
     more: Vec<(&'static str, &'static str)>,
-    about: Markup,
+    about: Html,
 ) -> Response {
     let review = due_review(subject).map(|key| (REVIEWED, page.t(key)));
     let choices = review

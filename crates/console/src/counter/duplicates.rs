@@ -1,10 +1,12 @@
 //! Side-by-side review of two records, and the forms that report, merge or dismiss the pair.
 
+pub(super) mod choices;
+
 use axum::extract::Path;
-use banyan_domain::{FIELDS, PersonField, Role};
+use banyan_domain::{CommandName, Role};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, CardState, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::Draft;
 use super::{OFFICES, history, record};
@@ -41,7 +43,8 @@ pub(super) async fn compare(page: Page, Path(id): Path<u64>) -> Reply {
             Ok(other) => {
                 let cards = [cards(&page, &one).await?, cards(&page, &other).await?];
                 let cards = html! { tr { th scope="row" { (page.t("comparison.cards")) } @for side in cards { td { (side) } } } };
-                html! { (table(&page, &one, &other, &cards)) (decisions(&page, &one, &other)) }
+                let decisions = Box::pin(decisions(&page, &one, &other)).await;
+                html! { (table(&page, &one, &other, &cards)) (decisions) }
             }
             Err(Failure::NotFound) => {
                 html! { p.notice { (page.t("counter.duplicate_elsewhere")) } }
@@ -57,7 +60,7 @@ pub(super) async fn compare(page: Page, Path(id): Path<u64>) -> Reply {
 }
 
 /// Who reported the pair, and why.
-async fn reason(page: &Page, subject: &v1::PersonVersion) -> Result<Markup, Failure> {
+async fn reason(page: &Page, subject: &v1::PersonVersion) -> Result<Html, Failure> {
     let report = match open_report(subject) {
         Some(link) => history::read(
             page,
@@ -86,7 +89,7 @@ async fn reason(page: &Page, subject: &v1::PersonVersion) -> Result<Markup, Fail
     })
 }
 
-async fn cards(page: &Page, holder: &v1::PersonVersion) -> Result<Markup, Failure> {
+async fn cards(page: &Page, holder: &v1::PersonVersion) -> Result<Html, Failure> {
     let mut cards = Vec::new();
     if !holder.pin.is_empty() {
         let request = v1::GetCardsRequest {
@@ -121,16 +124,11 @@ pub(crate) fn side_by_side(
     page: &Page,
     one: &v1::PersonVersion,
     other: &v1::PersonVersion,
-) -> Markup {
+) -> Html {
     table(page, one, other, &html! {})
 }
 
-fn table(
-    page: &Page,
-    one: &v1::PersonVersion,
-    other: &v1::PersonVersion,
-    first: &Markup,
-) -> Markup {
+fn table(page: &Page, one: &v1::PersonVersion, other: &v1::PersonVersion, first: &Html) -> Html {
     let pairs = person::rows_as(Naming::Both, page, one)
         .into_iter()
         .zip(person::rows_as(Naming::Both, page, other));
@@ -158,27 +156,20 @@ fn table(
     html! { .comparison { (ui::table(page.t("TIE_MAY_BE_SAME"), &heads, rows)) } }
 }
 
-/// Passes the values that disagree to the merge form, which offers a choice between them.
-fn conflicts(page: &Page, kept: &v1::PersonVersion, closed: &v1::PersonVersion) -> Markup {
-    let pairs = person::rows_as(Naming::Both, page, kept)
-        .into_iter()
-        .zip(person::rows_as(Naming::Both, page, closed));
-    let field = |label| {
-        // Both CMND numbers go on leading to the person.
-        let mut fields = FIELDS.iter().filter(|it| it.field != PersonField::Cmnd);
-        fields.find(|it| page.language.find(&format!("field.{}", it.name)) == Some(label))
+async fn decisions(page: &Page, one: &v1::PersonVersion, other: &v1::PersonVersion) -> Html {
+    let is_centre = page.actor().role == Role::Centre;
+    let denial = if is_centre && open_report(one).is_some() {
+        let records = v1::Duplicate {
+            pin: person::number(one),
+            other_pin: person::number(other),
+            expected_version: one.version,
+            other_version: other.version,
+            reason: String::new(),
+        };
+        choices::denial(page, records).await
+    } else {
+        None
     };
-    html! {
-        @for ((label, ours), (_, theirs)) in pairs {
-            @if let Some(info) = field(label).filter(|_| ours != theirs && !ours.is_empty() && !theirs.is_empty()) {
-                (ui::hidden(&format!("keep.{}", info.name), &ours))
-                (ui::hidden(&format!("take.{}", info.name), &theirs))
-            }
-        }
-    }
-}
-
-fn decisions(page: &Page, one: &v1::PersonVersion, other: &v1::PersonVersion) -> Markup {
     // The versions travel with the form, so the decision applies to what was compared.
     let start = |path: &str, label: &str, kept: &v1::PersonVersion, closed: &v1::PersonVersion| {
         html! {
@@ -187,25 +178,52 @@ fn decisions(page: &Page, one: &v1::PersonVersion, other: &v1::PersonVersion) ->
                 (ui::hidden("other_pin", &person::number(closed)))
                 (ui::hidden("expected_version", &kept.version.to_string()))
                 (ui::hidden("other_version", &closed.version.to_string()))
-                @if path == "merge" { (conflicts(page, kept, closed)) }
                 button.button.secondary { (page.t(label)) }
             }
         }
     };
-    let is_centre = page.actor().role == Role::Centre;
     html! {
         .actions {
             @if open_report(one).is_none() {
                 (start("duplicate", "counter.report", one, other))
+            } @else if let Some(denial) = &denial {
+                p.notice { strong { (page.t("comparison.another_officer")) } " " (page.error_text(denial)) }
             } @else if is_centre {
                 (start("merge", "counter.keep_this", one, other))
                 (start("merge", "counter.keep_other", other, one))
             } @else {
                 p.notice { (page.t("counter.awaits_centre")) }
             }
-            @if is_centre { (start("dismiss", "counter.dismiss", one, other)) }
+            @if is_centre && denial.is_none() { (start("dismiss", "counter.dismiss", one, other)) }
         }
     }
+}
+
+/// Whether the form has the two records and their versions from a comparison.
+fn is_compared(input: &Input) -> bool {
+    ["pin", "other_pin", "expected_version", "other_version"]
+        .into_iter()
+        .all(|name| input.checked(name))
+}
+
+/// Leads to the comparison if the merge form was opened without the records that it supplies.
+pub(super) fn require_comparison(
+    page: &Page,
+    name: CommandName,
+    input: &Input,
+) -> Result<(), Failure> {
+    if name != CommandName::MergeRecords || is_compared(input) {
+        return Ok(());
+    }
+    let body = html! {
+        p.notice.narrow { (page.t("comparison.needed")) }
+        .actions {
+            a.button href="/console/lists/duplicates" { (page.t("map.open_duplicates")) }
+            a.button.secondary href="/console/counter" { (page.t("counter.find")) }
+            a.button.secondary href="/console/counter/duplicate" { (page.t("command.ReportDuplicate")) }
+        }
+    };
+    Err(page.render(page.t("command.MergeRecords"), body).into())
 }
 
 pub(super) fn report(_: &Page, input: &mut Input) -> Draft {
@@ -217,52 +235,9 @@ pub(super) fn report(_: &Page, input: &mut Input) -> Draft {
 }
 
 pub(super) fn merge(page: &Page, input: &mut Input) -> Draft {
-    let (mut fields, kind) = pair(
-        input,
-        ["counter.kept_pin", "counter.closed_pin"],
-        Kind::MergeRecords,
-    );
-    let names = FIELDS.iter().map(|it| it.name);
-    let names = Vec::from_iter(names.filter(|name| !input.part("take", name).is_empty()));
-    fields.extend((!names.is_empty()).then(|| Field::heading("comparison.choose")));
-    for name in &names {
-        let mut choices = Vec::new();
-        for side in ["keep", "take"] {
-            fields.push(Field::hidden(&format!("{side}.{name}")));
-            choices.push((side.to_owned(), input.part(side, name).to_owned()));
-        }
-        choices.push((
-            "later".to_owned(),
-            page.t("comparison.undecided").to_owned(),
-        ));
-        input.suggest(&format!("data.{name}"), "later");
-        fields.push(Field::radios(
-            &format!("data.{name}"),
-            &format!("field.{name}"),
-            choices,
-        ));
-    }
-    let [keep, take] = ["keep", "take"].map(|side| {
-        let chosen = names.iter().filter(|name| input.part("data", name) == side);
-        Vec::from_iter(chosen.map(|name| (*name).to_owned()))
-    });
-    match kind {
-        Kind::MergeRecords(records) if !keep.is_empty() || !take.is_empty() => {
-            let records = Some(*records);
-            (
-                fields,
-                Kind::MergeWithChoices(
-                    v1::MergeWithChoices {
-                        records,
-                        take,
-                        keep,
-                    }
-                    .into(),
-                ),
-            )
-        }
-        kind => (fields, kind),
-    }
+    let mut fields = pair_fields(input, ["counter.kept_pin", "counter.closed_pin"]);
+    fields.extend(choices::fields(page, input));
+    (fields, choices::chosen(input))
 }
 
 pub(super) fn dismiss(_: &Page, input: &mut Input) -> Draft {
@@ -274,19 +249,31 @@ pub(super) fn dismiss(_: &Page, input: &mut Input) -> Draft {
 }
 
 fn pair(input: &Input, labels: [&str; 2], kind: fn(Box<v1::Duplicate>) -> Kind) -> Draft {
-    let fields = vec![
+    (pair_fields(input, labels), kind(records(input).into()))
+}
+
+fn pair_fields(input: &Input, labels: [&str; 2]) -> Vec<Field> {
+    // The versions are those of the compared records, and mean nothing for any others.
+    let record = if is_compared(input) {
+        Field::fixed_person
+    } else {
+        Field::person
+    };
+    vec![
         Field::hidden("expected_version"),
         Field::hidden("other_version"),
-        Field::person("pin", labels[0]),
-        Field::person("other_pin", labels[1]),
+        record("pin", labels[0]),
+        record("other_pin", labels[1]),
         Field::textarea("reason", "field.reason"),
-    ];
-    let duplicate = v1::Duplicate {
+    ]
+}
+
+fn records(input: &Input) -> v1::Duplicate {
+    v1::Duplicate {
         pin: input.digits("pin"),
         other_pin: input.digits("other_pin"),
         expected_version: input.number("expected_version"),
         other_version: input.number("other_version"),
         reason: input.get("reason").to_owned(),
-    };
-    (fields, kind(duplicate.into()))
+    }
 }

@@ -3,9 +3,9 @@
 use axum::extract::Path;
 use banyan_domain::CommandName as Name;
 use banyan_wire::v1::{Tie, command::Kind};
-use maud::html;
+use maud::{Html, html};
 
-use super::jobs::{Builder, Job};
+use super::jobs::{Builder, Job, Offers};
 pub(crate) use super::saved::saved;
 use super::subject::{self, Subject};
 use super::{
@@ -22,8 +22,9 @@ pub(super) type Draft = (Vec<Field>, Kind);
 pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input) -> Reply {
     page.require(OFFICES)?;
     let job = Job::at(&path).ok_or(Failure::NotFound)?;
-    subject::require_office(&page, job, &input)?;
+    Box::pin(super::referral::require_office(&page, job, &input)).await?;
     let name = job.command;
+    super::duplicates::require_comparison(&page, name, &input)?;
     let is_correction = input.checked("queued");
     if input.is_new() && is_correction {
         input = Box::pin(queued::answers(&page, input.get("queued"))).await?;
@@ -51,15 +52,7 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
         }
         _ => person_form::name_warnings(&page, &input),
     };
-    let mut intro = subject::help(&page, job);
-    if name == Name::JoinHousehold
-        && let Some(head) = Box::pin(households::name_head(&page, &input)).await
-    {
-        intro = html! { (intro) (head) };
-    }
-    if is_correction {
-        intro = html! { p.notice { (page.t("outbox.correcting")) } (intro) };
-    }
+    let mut intro = Box::pin(introduce(&page, job, is_correction, &mut input)).await?;
     let (mut fields, kind) = match job.builder {
         Builder::Typed(draft) => draft(&page, &mut input),
         Builder::OnRecord(draft) if super::short_stays::is_of_visitor(name, &input) => {
@@ -93,6 +86,29 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     Ok(Box::pin(saved(&page, &input, &title, &accepted)).await)
 }
 
+/// The text above a form's fields.
+async fn introduce(
+    page: &Page,
+    job: &Job,
+    is_correction: bool,
+    input: &mut Input,
+) -> Result<Html, Failure> {
+    let mut intro = subject::help(page, job);
+    if job.command == Name::JoinHousehold
+        && let Some(head) = Box::pin(households::name_head(page, input)).await
+    {
+        intro = html! { (intro) (head) };
+    }
+    if job.command == Name::MergeRecords {
+        let refusal = Box::pin(super::duplicates::choices::ask(page, input)).await?;
+        intro = html! { (intro) (refusal) };
+    }
+    if is_correction {
+        intro = html! { p.notice { (page.t("outbox.correcting")) } (intro) };
+    }
+    Ok(intro)
+}
+
 /// Fills in a form about a residence, and returns the further fields that the record calls for.
 async fn suggest_residence(
     page: &Page,
@@ -117,7 +133,9 @@ async fn suggest_residence(
 
 /// Fills in a form that was opened from a record.
 async fn suggest_from_record(page: &Page, job: &Job, input: &mut Input) -> Result<(), Failure> {
-    let (subject, name) = (page.person(input.number("person")).await?, job.command);
+    let (subject, offers) = Offers::by_key(page, input.number("person")).await?;
+    subject::require_unrefused(page, job, &subject, &offers)?;
+    let (subject, name) = (*subject, job.command);
     input.set("pin", person::number(&subject));
     match name {
         Name::RegisterHousehold | Name::ChangeHead => {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::fold;
-use banyan_wire::v1::{self, ErrorDetail, LinkEnding, Tie};
-use maud::{Markup, html};
+use banyan_wire::v1::{self, LinkEnding, Tie};
+use maud::{Html, html};
 
 use crate::person::{self, word};
 use crate::{Page, ui};
@@ -31,19 +31,19 @@ pub(crate) fn number(link: &v1::Link) -> String {
     }
 }
 
-pub(super) async fn read(
-    page: &Page,
+/// The numbers of a person's [`Relatives`].
+pub(super) fn numbers(
     subject: &v1::PersonVersion,
     residence: &v1::PersonResidence,
-) -> Result<Relatives, ErrorDetail> {
+) -> BTreeSet<String> {
     let members = residence.household.iter().flat_map(|it| &it.members);
     let mut pins: BTreeSet<_> = members.map(|it| it.pin.clone()).collect();
     pins.extend(kin(subject).map(number));
     pins.retain(|pin| !pin.is_empty() && *pin != subject.pin);
-    person::read_all(page, pins).await
+    pins
 }
 
-pub(super) fn render(page: &Page, subject: &v1::PersonVersion, relatives: &Relatives) -> Markup {
+pub(super) fn render(page: &Page, subject: &v1::PersonVersion, relatives: &Relatives) -> Html {
     let data = subject.data.clone().unwrap_or_default();
     let (mut current, mut former, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     let status = person::marital_status(page, subject);
@@ -111,7 +111,7 @@ fn names(named: &v1::RelatedPerson, link: &v1::Link, relatives: &Relatives) -> b
     named.pin == link.pin || other.is_some_and(|it| it.pin == named.pin)
 }
 
-fn unlinked(page: &Page, named: &v1::RelatedPerson) -> Markup {
+fn unlinked(page: &Page, named: &v1::RelatedPerson) -> Html {
     let text = person::related(page, [named]);
     html! {
         @if named.pin.is_empty() {
@@ -123,11 +123,7 @@ fn unlinked(page: &Page, named: &v1::RelatedPerson) -> Markup {
     }
 }
 
-fn linked(
-    page: &Page,
-    link: &v1::Link,
-    other: Option<&v1::PersonVersion>,
-) -> (&'static str, Markup) {
+fn linked(page: &Page, link: &v1::Link, other: Option<&v1::PersonVersion>) -> (&'static str, Html) {
     let tie = link.tie().as_str_name();
     let sex = other
         .and_then(|it| it.data.as_ref())

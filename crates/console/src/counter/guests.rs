@@ -3,7 +3,7 @@
 use banyan_domain::engine::Feature;
 use banyan_domain::values::limits::NOTICE_GUESTS_MAX;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::Field;
 use crate::{Input, Page, person, ui};
@@ -129,7 +129,7 @@ pub(super) fn paper(page: &Page, guest: &v1::StayGuest) -> String {
 }
 
 /// The guests with their names, and with the numbers of their stays if there are any yet.
-pub(super) async fn table(page: &Page, guests: &[v1::StayGuest], stays: &[u64]) -> Markup {
+pub(super) async fn table(page: &Page, guests: &[v1::StayGuest], stays: &[u64]) -> Html {
     let mut rows = Vec::new();
     for (row, guest) in guests.iter().enumerate() {
         let (name, born) = match &guest.passport {

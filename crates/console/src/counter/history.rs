@@ -3,8 +3,9 @@
 use axum::extract::Path;
 use banyan_domain::legacy::Repair;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
-use maud::{Markup, html};
+use maud::{Html, html};
 
+use super::source_document::Correctable;
 use super::{OFFICES, family, record, reversal};
 use crate::person::{self, ByNumber, Row, word};
 use crate::places::Naming;
@@ -38,6 +39,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     // If this read fails, the history still identifies these persons by number.
     let linked = person::read_all(&page, linked).await.unwrap_or_default();
     let scans = crate::attachments::of(&page, &subject).await;
+    let documents = Correctable::of(&page, &subject);
     let body = html! {
         (record::header(&page, &subject, "/history"))
         .card {
@@ -53,7 +55,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                         }
                         @for it in relations.iter().filter(|it| it.version == version.version) { (corrected_relation(&page, it)) }
                         (scans.of_version(&page, version))
-                        (reversal::links(&page, &subject, version, &reversible))
+                        (reversal::links(&page, &subject, version, &reversible, &documents))
                     }
                 }
             }
@@ -64,7 +66,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
     Ok(page.render_bare(page.t("counter.history"), body))
 }
 
-pub(super) fn corrected_relation(page: &Page, corrected: &v1::CorrectedRelation) -> Markup {
+pub(super) fn corrected_relation(page: &Page, corrected: &v1::CorrectedRelation) -> Html {
     let [old, new] = [&corrected.before, &corrected.after].map(|member| {
         let member = member.clone().unwrap_or_default();
         let sex = v1::Sex::Unspecified;
@@ -110,11 +112,12 @@ fn upgrade_step(source: &v1::Provenance) -> Option<&'static str> {
         Repair::MergeCompleted => Some("counter.upgrade_merge"),
         Repair::FamilyLinked
         | Repair::FamilyDerived
+        | Repair::RelativeRelinked
         | Repair::LimitLifted
         | Repair::WaitingMemberSettled
         | Repair::FamilyRechecked => Some("counter.upgrade_family"),
         Repair::ChangeRestored => Some("counter.upgrade_change"),
-        Repair::NationalityRestored => Some("counter.upgrade_nationality"),
+        Repair::RelativeRestored => Some("counter.upgrade_relative"),
         Repair::HouseholdNumberRestored | Repair::HouseholdNumberKept => {
             Some("counter.upgrade_household_number")
         }
@@ -140,7 +143,7 @@ pub(super) fn provenance(
     page: &Page,
     before: Option<&v1::PersonVersion>,
     version: &v1::PersonVersion,
-) -> Markup {
+) -> Html {
     let source = version.provenance.clone().unwrap_or_default();
     let (upgrade, label) = (
         upgrade_step(&source),
@@ -198,7 +201,7 @@ pub(super) fn differences(
     page: &Page,
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
-) -> Markup {
+) -> Html {
     named_differences(page, before, after, &ByNumber::new())
 }
 
@@ -207,7 +210,7 @@ fn named_differences(
     before: &v1::PersonVersion,
     after: &v1::PersonVersion,
     linked: &ByNumber,
-) -> Markup {
+) -> Html {
     let changed: Vec<_> = rows(page, &person::comparable(before, after), linked)
         .into_iter()
         .zip(rows(page, after, linked))

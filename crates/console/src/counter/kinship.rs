@@ -4,7 +4,6 @@ use banyan_domain::CommandName;
 use banyan_wire::v1::{self, LinkEnding, Tie, command::Kind};
 
 use super::events::Draft;
-use super::jobs::Facts;
 use super::subject::{Subject, one_of};
 use crate::form::{Field, choices, own_place};
 use crate::{Input, Page, person, ui};
@@ -17,11 +16,10 @@ pub(super) fn suggest_roles(
     command: CommandName,
     input: &mut Input,
 ) {
-    let facts = Facts {
-        person,
-        residence: &Default::default(),
-        today: page.today(),
-    };
+    let today = page.today();
+    let mut born = person.data.iter().filter_map(|data| data.birth_date);
+    let is_adult = born
+        .any(|born| (born.year + 18, born.month, born.day) <= (today.year, today.month, today.day));
     let mut parents = person
         .data
         .iter()
@@ -31,7 +29,7 @@ pub(super) fn suggest_roles(
         parents.find(|it| !it.pin.is_empty() && person.links.iter().all(|link| link.pin != it.pin));
     if let Some(parent) = unlinked.filter(|_| command == CommandName::RecogniseParent) {
         input.set("other_pin", &parent.pin);
-    } else if facts.is_at_least(18) {
+    } else if is_adult && person.death.is_none() {
         input.set("other_pin", &person.pin);
         input.set("pin", "");
     }

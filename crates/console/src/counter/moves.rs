@@ -4,7 +4,7 @@ mod request;
 
 use banyan_domain::fold;
 use banyan_wire::v1::{self, MoveList, MoveState};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::OFFICES;
 use crate::queue::{self, PAGE_SIZE, Queue};
@@ -13,10 +13,11 @@ pub(super) use request::{answer, show};
 
 /// Each list with its title and its address.
 #[rustfmt::skip]
-const LISTS: [(MoveList, &str, &str); 3] = [
+const LISTS: [(MoveList, &str, &str); 4] = [
     (MoveList::ToConfirm, "moves.to_confirm", "/console/counter/moves?list=confirm"),
     (MoveList::Waiting, "moves.waiting", "/console/counter/moves?list=waiting"),
     (MoveList::Answered, "moves.answered", "/console/counter/moves?list=answered"),
+    (MoveList::Departed, "moves.departed", "/console/counter/moves?list=departed"),
 ];
 const RECENT_DAYS: u32 = 7;
 const OLDER_DAYS: u32 = 90;
@@ -32,7 +33,7 @@ async fn count(page: &Page, list: MoveList) -> Result<u64, Failure> {
 }
 
 /// The title, address and length of each list.
-pub(crate) async fn counts(page: &Page) -> Result<[(&'static str, &'static str, u64); 3], Failure> {
+pub(crate) async fn counts(page: &Page) -> Result<[(&'static str, &'static str, u64); 4], Failure> {
     let mut counts = LISTS.map(|(_, title, path)| (title, path, 0));
     for (row, (list, ..)) in counts.iter_mut().zip(LISTS) {
         row.2 = count(page, list).await?;
@@ -91,7 +92,12 @@ pub(super) async fn list(page: Page, input: Input) -> Reply {
         0 => String::new(),
         cursor => cursor.to_string(),
     };
-    let title = if older { "moves.older" } else { title };
+    let longer = match list {
+        MoveList::Answered => Some("moves.older"),
+        MoveList::Departed => Some("moves.departed_older"),
+        _ => None,
+    };
+    let title = longer.filter(|_| older).unwrap_or(title);
     let mut queue = Queue::new(title, &heads, rows)
         .next_page(&cursor)
         .start(first)
@@ -109,13 +115,14 @@ pub(super) async fn list(page: Page, input: Input) -> Reply {
     });
     let body = html! {
         (queue::tabs(&page, "moves.title", tabs))
+        @if list == MoveList::Departed { p.hint { (page.t("moves.departed_help")) } }
         (queue.render(&page))
-        @if list == MoveList::Answered && !older { p { a href={ (current) "&older=1" } { (page.t("moves.older")) } } }
+        @if let Some(longer) = longer.filter(|_| !older) { p { a href={ (current) "&older=1" } { (page.t(longer)) } } }
     };
     Ok(page.render(page.t("moves.title"), body))
 }
 
-fn row(page: &Page, request: &v1::Move) -> Markup {
+fn row(page: &Page, request: &v1::Move) -> Html {
     let time = request
         .closed
         .as_ref()
@@ -135,14 +142,15 @@ fn row(page: &Page, request: &v1::Move) -> Markup {
 }
 
 /// Points to the open request that a person is in.
-pub(crate) async fn notice(page: &Page, pin: &str) -> Markup {
+pub(crate) async fn notice(page: &Page, pin: &str) -> Html {
     let query = v1::ListMovesRequest {
         pin: pin.to_owned(),
         ..Default::default()
     };
     html! {
         @for request in find(page, query).await.unwrap_or_default().moves {
-            p.notice.warn { (page.tf("moves.pending", &[&page.destination(&request)])) " " (link(page, &request)) }
+            @let pending = if is_stay(&request) { "moves.stay_pending" } else { "moves.pending" };
+            p.notice.warn { (page.tf(pending, &[&page.destination(&request)])) " " (link(page, &request)) }
         }
     }
 }
@@ -187,8 +195,20 @@ pub(super) fn path(number: u32) -> String {
     format!("/console/counter/moves/view?number={number}")
 }
 
-fn link(page: &Page, request: &v1::Move) -> Markup {
-    html! { a href=(path(request.number)) { (page.tf("moves.numbered", &[&request.number])) } }
+fn link(page: &Page, request: &v1::Move) -> Html {
+    html! { a href=(path(request.number)) { (title(page, request)) } }
+}
+
+fn title(page: &Page, request: &v1::Move) -> String {
+    let key = match is_stay(request) {
+        true => "moves.stay_numbered",
+        false => "moves.numbered",
+    };
+    page.tf(key, &[&request.number])
+}
+
+fn is_stay(request: &v1::Move) -> bool {
+    request.request.iter().any(|it| it.until.is_some())
 }
 
 fn named(mover: &v1::Mover) -> String {
@@ -198,7 +218,7 @@ fn named(mover: &v1::Mover) -> String {
 /// The path and title of the form that makes such a request.
 fn form_of(request: &v1::Move) -> (&'static str, &'static str) {
     match &request.request {
-        Some(it) if it.until.is_some() => ("stay", "command.RegisterStay"),
+        _ if is_stay(request) => ("stay", "command.RegisterStay"),
         Some(it) if it.place.is_none() => ("join", "command.JoinHousehold"),
         _ => ("household", "command.RegisterHousehold"),
     }

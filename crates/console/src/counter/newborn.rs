@@ -6,14 +6,14 @@
 
 use banyan_domain::{DocumentKind, LegalBasis};
 use banyan_wire::v1::{self, ErrorDetail, OutboxState, Relation};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::households;
 use crate::failure::is_temporary;
 use crate::form::{Field, is_confirmed};
 use crate::page::accepted;
 use crate::relation::{self, Entered};
-use crate::{Failure, Input, Page, documents, drafts, outbox, ui};
+use crate::{Failure, Input, Page, documents, drafts, effects, outbox, ui};
 
 /// `mother`, `father` or nothing.
 const WITH: &str = "joins.with";
@@ -77,39 +77,61 @@ async fn home(page: &Page, parents: [&str; 2]) -> Result<Option<Home>, ErrorDeta
     }))
 }
 
-/// Checks the chosen household, and returns the note for the review.
-pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Markup, ErrorDetail> {
-    if matches!(input.get("step"), "check" | "review") {
-        input.clear(FOUND);
-        let [mother, father] = ["mother.pin", "father.pin"].map(|it| input.digits(it));
-        let parents = match input.get(WITH) {
-            "" => return Ok(html! {}),
-            "father" => [father.as_str(), mother.as_str()],
-            _ => [mother.as_str(), father.as_str()],
+/// Writes the chosen household, or the problem with it, under [`FOUND`].
+async fn derive(page: &Page, input: &mut Input) -> Result<(), ErrorDetail> {
+    input.clear(FOUND);
+    let [mother, father] = ["mother.pin", "father.pin"].map(|it| input.digits(it));
+    let parents = match input.get(WITH) {
+        "" => return Ok(()),
+        "father" => [father.as_str(), mother.as_str()],
+        _ => [mother.as_str(), father.as_str()],
+    };
+    let [no_parent, no_home, no_relation] = PROBLEMS;
+    if parents[0].is_empty() {
+        input.set("joined.problem", no_parent);
+    } else if let Some(home) = home(page, parents).await? {
+        let entered = Entered::read(input, "joins.");
+        let chosen = Some(entered.relation).filter(|it| *it != 0);
+        input.set("joined.relation_text", entered.text);
+        let is_possible = |it: &i32| {
+            ![Relation::Spouse, Relation::Parent]
+                .map(i32::from)
+                .contains(it)
         };
-        let [no_parent, no_home, no_relation] = PROBLEMS;
-        if parents[0].is_empty() {
-            input.set("joined.problem", no_parent);
-        } else if let Some(home) = home(page, parents).await? {
-            let entered = Entered::read(input, "joins.");
-            let chosen = Some(entered.relation).filter(|it| *it != 0);
-            input.set("joined.relation_text", entered.text);
-            let is_possible = |it: &i32| {
-                ![Relation::Spouse, Relation::Parent]
-                    .map(i32::from)
-                    .contains(it)
-            };
-            if chosen == Some(Relation::Child as i32) && !home.head_is_parent {
-                input.set("joined.not_parent", "on");
-            }
-            match chosen.or(home.relation.map(i32::from)).filter(is_possible) {
-                Some(relation) => input.set("joined.relation", relation.to_string()),
-                None => input.set("joined.problem", no_relation),
-            }
-            input.set("joined.pin", home.parent);
-            input.set("joined.description", home.description);
-        } else {
-            input.set("joined.problem", no_home);
+        if chosen == Some(Relation::Child as i32) && !home.head_is_parent {
+            input.set("joined.not_parent", "on");
+        }
+        match chosen.or(home.relation.map(i32::from)).filter(is_possible) {
+            Some(relation) => input.set("joined.relation", relation.to_string()),
+            None => input.set("joined.problem", no_relation),
+        }
+        input.set("joined.pin", home.parent);
+        input.set("joined.description", home.description);
+    } else {
+        input.set("joined.problem", no_home);
+    }
+    Ok(())
+}
+
+/// Takes a confirmed form back to its review if the household is no longer the reviewed one.
+fn review_if_changed(input: &mut Input, latest: Input) {
+    let shown = ["joined.description", "joined.relation", "joined.problem"];
+    if shown.iter().any(|name| input.get(name) != latest.get(name)) {
+        *input = latest;
+        input.set("step", "review");
+    }
+}
+
+/// Checks the chosen household, and returns the note for the review.
+pub(super) async fn look_up(page: &Page, input: &mut Input) -> Result<Html, ErrorDetail> {
+    if matches!(input.get("step"), "check" | "review") {
+        derive(page, input).await?;
+    } else if is_confirmed(page, input) && input.checked(WITH) {
+        Box::pin(effects::try_to_catch_up(page)).await;
+        let mut latest = input.clone();
+        // An outage must not keep the birth from being retried or queued.
+        if Box::pin(derive(page, &mut latest)).await.is_ok() {
+            review_if_changed(input, latest);
         }
     }
     let relation = Relation::try_from(input.number::<i32>("joined.relation")).unwrap_or_default();
@@ -190,7 +212,7 @@ fn hash(text: &str) -> String {
 }
 
 /// Saves the household after the birth, and says what became of it.
-pub(super) async fn register(page: &Page, birth: &Input, child: &v1::Accepted) -> Markup {
+pub(super) async fn register(page: &Page, birth: &Input, child: &v1::Accepted) -> Html {
     let id = hash(birth.get("key"));
     let record = page.holder(&child.pin).await;
     let mut has_home = record.as_ref().is_some_and(|it| it.residence.is_some());
@@ -235,7 +257,7 @@ pub(super) async fn register(page: &Page, birth: &Input, child: &v1::Accepted) -
 }
 
 /// A button for the kept answers, or else for a new form if the child has no residence.
-fn offer(page: &Page, draft: Option<String>, child: Option<&v1::PersonVersion>) -> Markup {
+fn offer(page: &Page, draft: Option<String>, child: Option<&v1::PersonVersion>) -> Html {
     let child = child.filter(|it| it.withheld.is_empty() && it.residence.is_none());
     let path = draft.or(child.map(|it| format!("{FORM}?person={}", it.person_id)));
     html! { @if let Some(path) = path { p.no-print { a.button.secondary href=(path) { (page.t("newborn.finish")) } } } }
@@ -272,7 +294,7 @@ pub(crate) fn of_item(
     page: &Page,
     item: &v1::OutboxItem,
     child: Option<&v1::PersonVersion>,
-) -> Markup {
+) -> Html {
     let draft = drafts::find(page, &hash(&item.tracking)).map(|it| it.0);
     match item.state() {
         OutboxState::Accepted => offer(page, draft, child),
@@ -315,4 +337,26 @@ pub(super) async fn suggest_home(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn confirmed(household: &str) -> Input {
+        let mut input = Input::default();
+        input.set("step", "confirm");
+        input.set("joined.description", household);
+        input
+    }
+
+    #[test]
+    fn a_birth_is_reviewed_again_only_if_its_household_has_changed() {
+        let mut input = confirmed("old");
+        review_if_changed(&mut input, confirmed("old"));
+        assert_eq!(input.get("step"), "confirm");
+        review_if_changed(&mut input, confirmed("new"));
+        assert_eq!(input.get("step"), "review");
+        assert_eq!(input.get("joined.description"), "new");
+    }
 }

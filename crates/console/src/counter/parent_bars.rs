@@ -1,9 +1,10 @@
 //! The forms that bar a parent from a child's documents, and the notice on the child's record.
 
 use banyan_wire::v1::{self, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::Draft;
+use super::jobs::Offers;
 use super::kinship::choose_link;
 use super::subject::Subject;
 use crate::form::Field;
@@ -29,7 +30,11 @@ pub(super) fn form<const BARRED: bool>(page: &Page, input: &mut Input, subject: 
 }
 
 /// Warns the counter of each bar in force.
-pub(super) async fn notice(page: &Page, child: &v1::PersonVersion) -> Result<Markup, Failure> {
+pub(super) async fn notice(
+    page: &Page,
+    child: &v1::PersonVersion,
+    offers: &Offers,
+) -> Result<Html, Failure> {
     let is_parent = |it: &v1::Link| matches!(it.tie(), v1::Tie::Parent | v1::Tie::AdoptiveParent);
     if person::is_closed(child) || !child.withheld.is_empty() || !child.links.iter().any(is_parent)
     {
@@ -47,7 +52,9 @@ pub(super) async fn notice(page: &Page, child: &v1::PersonVersion) -> Result<Mar
             p.notice.warn {
                 strong { (page.tf("documents.barred", &[&ui::name(bar.name.as_ref()), &number])) }
                 " “" (entered.reason) "” "
-                a href={ "/console/counter/lift-parent-bar?person=" (child.person_id) } { (page.t("command.LiftParentBar")) }
+                @if offers.allows("lift-parent-bar") {
+                    a href={ "/console/counter/lift-parent-bar?person=" (child.person_id) } { (page.t("command.LiftParentBar")) }
+                }
             }
         }
     })

@@ -2,11 +2,12 @@
 
 use axum::extract::Path;
 use banyan_domain::{CalendarDate, Timestamp};
+use banyan_service::access::AsRelatives;
 use banyan_wire::person::{date_from_wire, date_to_wire};
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use super::{OFFICES, record};
+use super::{OFFICES, family, record};
 use crate::form::Field;
 use crate::{Failure, Input, Page, Reply, person, ui};
 
@@ -46,32 +47,38 @@ async fn read(
     subject: &v1::PersonVersion,
     on: CalendarDate,
     known: Option<CalendarDate>,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let true_on = Some(date_to_wire(on));
     // Zero would mean now.
     let known_at_ms = known.map_or(0, |it| (it.next().midnight_in_viet_nam().get() - 1).max(1));
     let (pin, purpose) = (person::number(subject), page.purpose());
-    let request = v1::GetPersonRequest {
+    let as_then = |number: &str| v1::GetPersonRequest {
         place_dates: false,
         inferred: true,
-        number: Some(v1::get_person_request::Number::Pin(pin.clone())),
+        offers: false,
+        number: Some(v1::get_person_request::Number::Pin(number.to_owned())),
         purpose: purpose.clone(),
         known_at_ms,
         true_on,
         consistency: None,
     };
-    let Some(then) = page.call(request).await?.person.map(Box::new) else {
+    let Some(then) = page.call(as_then(&pin)).await?.person.map(Box::new) else {
         return Ok(html! { p.empty role="status" { (page.t("past.none")) } });
     };
     let request = v1::GetResidenceRequest {
         pin,
-        purpose,
+        purpose: purpose.clone(),
         known_at_ms,
         true_on,
-        consistency: None,
+        ..Default::default()
     };
     let residence = Box::new(page.call(request).await?.residence.unwrap_or_default());
-    let details = record::details(page, &then, &residence).await?;
+    let mut relatives = family::Relatives::new();
+    for number in family::numbers(&then, &residence) {
+        let found = page.call(AsRelatives(as_then(&number))).await?.person;
+        relatives.extend(found.map(|relative| (number, relative)));
+    }
+    let details = record::details(page, &then, &residence, &relatives);
     Ok(html! {
         .notice.warn role="status" {
             h2 { (page.tf("past.notice", &[&ui::date(true_on.as_ref())])) }

@@ -3,7 +3,7 @@
 use banyan_domain::{FieldKind, Section};
 use banyan_wire::person::{Entry, Slot, drop_empty};
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::relatives;
 use crate::form::Field;
@@ -49,17 +49,26 @@ pub(super) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
     }
 }
 
-/// Warns of each typed name that has a word in lower case.
-pub(super) fn name_warnings(page: &Page, input: &Input) -> Markup {
+/// The names that a form has for the person, their relatives and their head.
+fn typed_names(input: &Input) -> Vec<String> {
+    let entries = Entry::all().filter(|entry| matches!(entry.name(), "name" | "head.name"));
+    let names = entries.filter_map(|entry| input.name(&entry.path()));
+    names.map(|name| ui::name(Some(&name))).collect()
+}
+
+/// Warns of each typed name that has a word in lower case, or cannot be printed.
+pub(super) fn name_warnings(page: &Page, input: &Input) -> Html {
     let capitalised = |word: &str| -> String {
         let first = word.chars().take(1).flat_map(char::to_uppercase);
         first.chain(word.chars().skip(1)).collect()
     };
     html! {
-        @for entry in Entry::all().filter(|it| matches!(it.name(), "name" | "head.name")) {
-            @let typed = ui::name(input.name(&entry.path()).as_ref());
+        @for typed in typed_names(input) {
             @let usual = ui::join(" ", typed.split(' ').map(capitalised));
             @if usual != typed { p.notice.warn { (page.tf("civil.lower_case", &[&typed, &usual])) } }
+            @if let Some(character) = banyan_card::unprintable_character(&typed) {
+                p.notice.warn { (page.tf("civil.unprintable", &[&typed, &character])) }
+            }
         }
     }
 }
@@ -140,6 +149,22 @@ mod tests {
     use banyan_wire::text::{date, split_name};
 
     use super::*;
+
+    #[test]
+    fn the_names_of_relatives_are_checked_too() {
+        for path in [
+            "name",
+            "father.name",
+            "mother.name",
+            "spouse.name",
+            "legal_representative.name",
+            "household.head.name",
+        ] {
+            let mut input = Input::default();
+            input.set(path, "Chu 明 An");
+            assert!(typed_names(&input).contains(&"Chu 明 An".into()), "{path}");
+        }
+    }
 
     #[test]
     fn editing_one_part_of_a_name_keeps_the_others_whole() {

@@ -3,9 +3,10 @@
 use axum::extract::Path;
 use banyan_domain::units::PlaceOf;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::family::{self, Relatives};
+use super::jobs::Offers;
 use super::{OFFICES, duplicates, jobs, moves, requests, search};
 use crate::cards::{file, images};
 use crate::person::{self, word};
@@ -15,20 +16,21 @@ const SHORT_STAYS_SHOWN: usize = 5;
 
 pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     page.require(OFFICES)?;
-    let subject = Box::new(page.person(id).await?);
+    let (subject, offers) = Offers::by_key(&page, id).await?;
     let residence = read_residence(&page, &subject).await?;
-    let details = details(&page, &subject, &residence).await?;
-    let cards = cards(&page, &subject).await;
-    let mut notices = vec![jobs::next_steps(&page, &subject)];
+    let relatives = person::read_all(&page, family::numbers(&subject, &residence)).await?;
+    let details = details(&page, &subject, &residence, &relatives);
+    let cards = cards(&page, &subject, &offers).await;
+    let mut notices = vec![jobs::next_steps(&page, &subject, &offers)];
     notices.push(Box::pin(super::reversal::notice(&page, &subject)).await?);
-    notices.push(Box::pin(super::parent_bars::notice(&page, &subject)).await?);
+    notices.push(Box::pin(super::parent_bars::notice(&page, &subject, &offers)).await?);
     if person::number(&subject) == subject.pin {
         notices.push(requests::notice(&page, &subject.pin).await);
         notices.push(moves::notice(&page, &subject.pin).await);
     }
     let body = html! {
         (header(&page, &subject, ""))
-        (jobs::actions(&page, &subject, &residence))
+        (jobs::actions(&page, &subject, &offers))
         @for notice in notices { (notice) }
         (person::findings(&page, &subject.findings))
         (person::inferred(&page, &subject))
@@ -43,12 +45,12 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     Ok(page.render_bare(page.t("counter.record"), body))
 }
 
-pub(super) async fn details(
+pub(super) fn details(
     page: &Page,
     subject: &v1::PersonVersion,
     residence: &v1::PersonResidence,
-) -> Result<Markup, ErrorDetail> {
-    let relatives = family::read(page, subject, residence).await?;
+    relatives: &Relatives,
+) -> Html {
     let mut data = subject.data.clone().unwrap_or_default();
     // The table of members is current. The head on the form may have died or been renumbered.
     if let Some(household) = &residence.household {
@@ -68,14 +70,14 @@ pub(super) async fn details(
     {
         *stay = term;
     }
-    Ok(html! {
+    html! {
         (section(page, "counter.personal", person::personal(page, subject, &data), html! {}))
-        (family::render(page, subject, &relatives))
-        (section(page, "counter.residence", person::residence(page, subject, &data), household(page, subject, residence, &relatives)))
-    })
+        (family::render(page, subject, relatives))
+        (section(page, "counter.residence", person::residence(page, subject, &data), household(page, subject, residence, relatives)))
+    }
 }
 
-fn linked_records(page: &Page, subject: &v1::PersonVersion, tie: v1::Tie) -> Vec<Markup> {
+fn linked_records(page: &Page, subject: &v1::PersonVersion, tie: v1::Tie) -> Vec<Html> {
     let links = subject
         .links
         .iter()
@@ -90,7 +92,7 @@ fn linked_records(page: &Page, subject: &v1::PersonVersion, tie: v1::Tie) -> Vec
         .collect()
 }
 
-fn merged(page: &Page, subject: &v1::PersonVersion) -> Markup {
+fn merged(page: &Page, subject: &v1::PersonVersion) -> Html {
     let records = linked_records(page, subject, v1::Tie::ClosedRecord);
     html! {
         @if !records.is_empty() {
@@ -100,7 +102,7 @@ fn merged(page: &Page, subject: &v1::PersonVersion) -> Markup {
 }
 
 /// The heading and tabs of a person's pages. `current` is the tab's path below the record's.
-pub(super) fn header(page: &Page, subject: &v1::PersonVersion, current: &str) -> Markup {
+pub(super) fn header(page: &Page, subject: &v1::PersonVersion, current: &str) -> Html {
     let duplicate = duplicates::candidate(subject).map(|_| ("/duplicate", "TIE_MAY_BE_SAME"));
     let tabs = [
         ("", "counter.record"),
@@ -150,13 +152,13 @@ pub(super) async fn read_residence(
     ))
 }
 
-fn section(page: &Page, title: &str, rows: Vec<person::Row>, more: Markup) -> Markup {
+fn section(page: &Page, title: &str, rows: Vec<person::Row>, more: Html) -> Html {
     html! {
         section.card {
             h2 { (page.t(title)) }
             @if rows.iter().any(|(_, value)| !value.is_empty()) {
                 (person::recorded(rows))
-            } @else if more.0.is_empty() {
+            } @else if ui::is_empty(&more) {
                 p.muted { (page.t("counter.nothing")) }
             }
             (more)
@@ -169,7 +171,7 @@ fn household(
     subject: &v1::PersonVersion,
     residence: &v1::PersonResidence,
     relatives: &Relatives,
-) -> Markup {
+) -> Html {
     let relation_of = |member: &v1::HouseholdMember| {
         let own = (!subject.pin.is_empty() && member.pin == subject.pin).then_some(subject);
         let record = own.or(relatives.get(&member.pin));
@@ -207,7 +209,7 @@ fn household(
 }
 
 /// Every temporary residence with its host, unless the summary says it all.
-fn stays(page: &Page, residence: &v1::PersonResidence) -> Markup {
+fn stays(page: &Page, residence: &v1::PersonResidence) -> Html {
     let has_host = residence.stays.iter().any(|stay| stay.host.is_some());
     let heads = [
         "field.temporary_residence",
@@ -231,7 +233,7 @@ fn stays(page: &Page, residence: &v1::PersonResidence) -> Markup {
 }
 
 /// A failure is shown in place, since cards are not enabled until an upgrade is finalized.
-async fn cards(page: &Page, subject: &v1::PersonVersion) -> Markup {
+async fn cards(page: &Page, subject: &v1::PersonVersion, offers: &Offers) -> Html {
     let none = html! { p.muted { (page.t("counter.no_cards")) } };
     if person::number(subject) != subject.pin {
         return none;
@@ -262,6 +264,6 @@ async fn cards(page: &Page, subject: &v1::PersonVersion) -> Markup {
                 }
             }
         }
-        @if subject.death.is_none() && cards.iter().all(|it| file::stages_done(it).is_none()) { a href={ "/console/cards/apply?person=" (subject.person_id) } { (page.t("counter.apply_for_card")) } }
+        @if offers.allows("apply-for-card") { a href={ "/console/cards/apply?person=" (subject.person_id) } { (page.t("counter.apply_for_card")) } }
     }
 }

@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_domain::{CommandName, DocumentKind};
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::Draft;
 use super::{OFFICES, history};
@@ -12,6 +12,14 @@ use crate::{Failure, Input, Page, Reply, person, ui};
 
 /// How many versions back a reply looks for changes since the request.
 const VERSIONS_MAX: u32 = 20;
+/// The commands that put a mistake right. Any other records a new event.
+const CORRECTIONS: [CommandName; 5] = [
+    CommandName::CorrectPerson,
+    CommandName::RevertEvent,
+    CommandName::AnnulDeath,
+    CommandName::MergeRecords,
+    CommandName::PartRecords,
+];
 
 pub(super) fn take(_: &Page, input: &mut Input) -> Draft {
     let fields = vec![
@@ -26,7 +34,7 @@ pub(super) fn take(_: &Page, input: &mut Input) -> Draft {
 }
 
 /// A person's open request, with a link to the reply form.
-pub(super) async fn notice(page: &Page, pin: &str) -> Markup {
+pub(super) async fn notice(page: &Page, pin: &str) -> Html {
     let all = read(page, pin).await.unwrap_or_default();
     html! {
         @for it in all.iter().filter(|it| it.resolved_ms == 0) {
@@ -65,7 +73,7 @@ pub(super) async fn resolve(
         .min_by_key(|it| it.resolved_ms)
         .ok_or(Failure::NotFound)?;
     let changes = Box::pin(changes_since(&page, &subject, request.requested_ms)).await?;
-    let is_unchanged = changes.0.is_empty();
+    let is_unchanged = ui::is_empty(&changes);
     let intro = html! {
         .card {
             (ui::summary([
@@ -111,19 +119,44 @@ pub(super) async fn resolve(
     Ok(ui::redirect("/console/tasks/requests?replied=1"))
 }
 
+/// What corrections have changed since that time.
 async fn changes_since(
     page: &Page,
     subject: &v1::PersonVersion,
     time_ms: i64,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let after = subject.version.saturating_sub(VERSIONS_MAX);
     let versions = history::read(page, &subject.pin, after, VERSIONS_MAX).await?;
-    let then = versions
-        .iter()
-        .rfind(|it| it.provenance.iter().all(|it| it.time_ms <= time_ms));
-    Ok(history::differences(
-        page,
-        then.or(versions.first()).unwrap_or(subject),
-        subject,
-    ))
+    Ok(html! {
+        @for pair in versions.windows(2).filter(|pair| corrects_after(&pair[1], time_ms)) {
+            (history::differences(page, &pair[0], &pair[1]))
+        }
+    })
+}
+
+/// Whether a version puts a mistake right, and was made after that time.
+fn corrects_after(version: &v1::PersonVersion, time_ms: i64) -> bool {
+    version.provenance.as_ref().is_some_and(|source| {
+        source.time_ms > time_ms && CORRECTIONS.iter().any(|it| it.label() == source.command)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_later_correction_answers_a_request() {
+        let made = |command: CommandName, time_ms| v1::PersonVersion {
+            provenance: Some(v1::Provenance {
+                command: command.label().to_owned(),
+                time_ms,
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        assert!(corrects_after(&made(CommandName::CorrectPerson, 2), 1));
+        assert!(!corrects_after(&made(CommandName::CorrectPerson, 1), 1));
+        assert!(!corrects_after(&made(CommandName::JoinHousehold, 2), 1));
+    }
 }

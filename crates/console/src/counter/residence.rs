@@ -5,10 +5,9 @@ use banyan_domain::{CommandName, PersonField};
 use banyan_wire::v1::{self, command::Kind};
 
 use super::events::Draft;
-use super::record::read_residence;
 use super::tenants;
 use crate::form::{Field, choices};
-use crate::{Input, Page, ui};
+use crate::{Input, Page, person, ui};
 
 pub(super) fn end(page: &Page, input: &mut Input) -> Draft {
     let grounds = choices(page, 1.., v1::ResidenceEnding::as_str_name);
@@ -39,7 +38,14 @@ pub(super) async fn suggest_renewal(page: &Page, command: CommandName, input: &m
     let Some(person) = page.holder(&input.digits("pin")).await else {
         return;
     };
-    let residence = read_residence(page, &person).await.unwrap_or_default();
+    let request = v1::GetResidenceRequest {
+        pin: person::number(&person),
+        purpose: page.purpose(),
+        lapsed_stay: true,
+        ..Default::default()
+    };
+    let read = page.call(request).await.ok();
+    let residence = read.and_then(|it| it.residence).unwrap_or_default();
     let (field, stay) = match command {
         CommandName::DeclareAbsence => (PersonField::TemporaryAbsence, &residence.absence),
         _ => (PersonField::TemporaryResidence, &residence.temporary),

@@ -1,11 +1,12 @@
 //! Taking back an event or correcting its date: the links in a history, and their form.
 
 use axum::extract::Path;
-use banyan_domain::{CommandName as Name, DocumentKind, PersonId, Reversal};
+use banyan_domain::{CommandName as Name, DocumentKind, PersonId, Reversal, VersionNumber};
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use super::jobs::Job;
+use super::jobs::Offers;
+use super::source_document::Correctable;
 use super::{OFFICES, events, history};
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
@@ -15,6 +16,10 @@ const TAKE_BACK: &str = "error";
 const REDATE: &str = "date";
 const REINSTATE: &str = "reinstate";
 const DECLINE: &str = "decline";
+/// The label of the link to the form that corrects a document.
+const DOCUMENT: &str = "document";
+/// A hidden field: the command of the recent entry from which the form was opened.
+pub(super) const ENTRY: &str = "entry";
 
 pub(super) async fn form(
     page: Page,
@@ -25,18 +30,28 @@ pub(super) async fn form(
     if ![TAKE_BACK, REDATE, REINSTATE, DECLINE].contains(&action.as_str()) {
         return Err(Failure::NotFound);
     }
+    let mut only_requests = false;
     let about = match Box::pin(prepare(&page, id, version, &action, &mut input)).await {
-        // Taking back a move can take the record out of the office's area.
-        Err(Failure::NotFound) if !input.is_new() => html! {},
+        // An officer's recent entry can be about a record outside their area. Taking back a move
+        // can also take the record out of it.
+        Err(Failure::NotFound) if !input.is_new() || input.checked("pin") => {
+            input.suggest("how", "request");
+            input.suggest("authority", Name::RequestRevert.code());
+            input.suggest("document.kind", DocumentKind::Other.code());
+            only_requests = input.get("how") == "request";
+            Box::pin(describe_recent(&page, &input)).await
+        }
         about => about?,
     };
-    let mut fields = Vec::from(["pin", "authority"].map(Field::hidden));
+    let mut fields = Vec::from(["pin", ENTRY, "authority"].map(Field::hidden));
     fields.extend((action == REDATE).then(|| Field::date("date", "mistake.right_date")));
     fields.push(Field::textarea("reason", "field.reason"));
     if action != DECLINE {
         let choices = ["decide", "request"]
+            .into_iter()
+            .filter(|how| !only_requests || *how == "request")
             .map(|it| (it.to_owned(), page.label("mistake.how", it).to_owned()));
-        fields.push(Field::radios("how", "mistake.how", choices.into()));
+        fields.push(Field::radios("how", "mistake.how", choices.collect()));
     }
     let authority = Name::from_code(input.number("authority")).unwrap_or(Name::WithdrawRevert);
     fields.extend(source_fields(&page, authority, &mut input));
@@ -64,7 +79,7 @@ async fn prepare(
     version: u32,
     action: &str,
     input: &mut Input,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     let subject = page.person(id).await?;
     let read = history::read_page(
         page,
@@ -112,6 +127,20 @@ async fn prepare(
     })
 }
 
+/// Names the person and the kind of a recent entry, if the officer cannot read its record.
+pub(super) async fn describe_recent(page: &Page, input: &Input) -> Html {
+    let pin = input.digits("pin");
+    let holder = page.holder(&pin).await;
+    let who = holder.as_ref().map_or(pin, person::identity);
+    let entry = page.language.find(&format!("command.{}", input.get(ENTRY)));
+    html! {
+        section.card {
+            p { (who) }
+            @if let Some(entry) = entry { h2 { (entry) } }
+        }
+    }
+}
+
 /// Preselects the document, and whether to ask another officer. The registry decides on both.
 fn suggest_decision(page: &Page, event: &v1::PersonVersion, is_requested: bool, input: &mut Input) {
     let source = event.provenance.clone().unwrap_or_default();
@@ -123,9 +152,8 @@ fn suggest_decision(page: &Page, event: &v1::PersonVersion, is_requested: bool, 
         _ => (Name::AnnulDeath, false),
     };
     let is_own = source.principal == page.actor().principal.as_str();
-    let is_referred = Job::at("annul-death").is_some_and(|it| {
-        it.command == authority && (is_own || it.referral(&page.actor().role).is_some())
-    });
+    let is_referred = authority == Name::AnnulDeath
+        && (is_own || Offers::to_role(page).referral("annul-death").is_some());
     let asks = !is_requested && (needs_two || is_referred);
     input.suggest("how", if asks { "request" } else { "decide" });
     input.suggest("authority", authority.code());
@@ -167,6 +195,56 @@ fn form_path(id: u64, version: u32, action: &str) -> String {
     format!("{}/revert/{version}/{action}", ui::person_path(id))
 }
 
+/// Explains why an event cannot be taken back, if a later entry stands in the way.
+fn blocked(page: &Page, id: u64, version: u32) -> Option<Html> {
+    let service = page.service();
+    let refusal =
+        service.obstacle_to_reversal(page.actor(), PersonId(id), VersionNumber(version))?;
+    Some(html! {
+        details.no-print {
+            summary { (page.t("mistake.blocked")) }
+            p { (page.error_text(&refusal)) }
+            @if let Some(link) = obstacle(page, &refusal) { (link) }
+        }
+    })
+}
+
+/// Returns the buttons that amend one of the officer's recent entries. They post the PIN, because
+/// their forms cannot read a record outside the officer's area.
+pub(crate) fn of_recent(page: &Page, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Html {
+    let path = |version: u32, action: &str| {
+        (version != 0).then(|| form_path(subject.person_id, version, action))
+    };
+    let documents = (item.version != 0).then(|| Correctable::of(page, subject));
+    let event = Some(item.event).filter(|version| *version != 0);
+    let why_not = event.and_then(|version| blocked(page, subject.person_id, version));
+    let buttons = [
+        (
+            "mistake.error",
+            path(item.event, TAKE_BACK).filter(|_| why_not.is_none()),
+        ),
+        ("mistake.withdraw", path(item.requested_event, DECLINE)),
+        (
+            "mistake.document",
+            documents.and_then(|it| it.path(subject, item.version)),
+        ),
+    ];
+    html! {
+        @if let Some(why_not) = why_not { (why_not) }
+        .actions {
+            @for (label, path) in buttons {
+                @if let Some(path) = path {
+                    form method="post" action=(path) {
+                        (ui::hidden("pin", &person::number(subject)))
+                        (ui::hidden(ENTRY, &item.command))
+                        button.button.secondary { (page.t(label)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
 fn entry_path(id: u64, version: u32) -> String {
     format!("{}/history?version={version}", ui::person_path(id))
 }
@@ -187,7 +265,7 @@ pub(crate) fn describe(page: &Page, amendment: v1::Amendment) -> String {
 }
 
 /// Says what a version amends or asks for, and what has become of its own event.
-pub(super) fn marks(page: &Page, version: &v1::PersonVersion) -> Markup {
+pub(super) fn marks(page: &Page, version: &v1::PersonVersion) -> Html {
     let revision = version.revision.clone().unwrap_or_default();
     let asked = revision
         .request
@@ -200,6 +278,9 @@ pub(super) fn marks(page: &Page, version: &v1::PersonVersion) -> Markup {
             } }
         }
         @if let Some(it) = revision.amends.or(asked) { p { a href=(entry_path(version.person_id, it.version)) { (describe(page, it)) } } }
+        @if revision.corrects_document != 0 {
+            p { a href=(entry_path(version.person_id, revision.corrects_document)) { (page.tf("mistake.corrects_document", &[&revision.corrects_document])) } }
+        }
         @if !revision.entered_under.is_empty() { p { (page.tf("mistake.entered_under", &[&revision.entered_under])) } }
     }
 }
@@ -210,7 +291,8 @@ pub(super) fn links(
     subject: &v1::PersonVersion,
     event: &v1::PersonVersion,
     reversible: &[v1::ReversibleEvent],
-) -> Markup {
+    documents: &Correctable,
+) -> Html {
     let (id, version) = (subject.person_id, event.version);
     let is_merge = subject.links.iter().any(|it| {
         it.recorded == version
@@ -221,11 +303,20 @@ pub(super) fn links(
         .then_some("request-void")
         .or(is_merge.then_some("part"));
     let job = job.map(|it| (TAKE_BACK, format!("/console/counter/{it}?person={id}")));
+    let back = actions(event, reversible).find(|action| *action != REDATE);
+    let why_not = back.and_then(|_| blocked(page, id, version));
+    let open = actions(event, reversible).filter(|action| *action == REDATE || why_not.is_none());
     let links = Vec::from_iter(
         job.into_iter()
-            .chain(actions(event, reversible).map(|it| (it, form_path(id, version, it)))),
+            .chain(open.map(|it| (it, form_path(id, version, it))))
+            .chain(
+                documents
+                    .path(subject, version)
+                    .map(|path| (DOCUMENT, path)),
+            ),
     );
     html! {
+        @if let Some(why_not) = why_not { (why_not) }
         @if !links.is_empty() {
             .actions.no-print {
                 @for (action, path) in links {
@@ -250,7 +341,7 @@ pub(super) fn answers(subject: &v1::PersonVersion) -> Vec<(&'static str, String)
     ]
 }
 
-async fn describe_request(page: &Page, subject: &v1::PersonVersion) -> Result<Markup, ErrorDetail> {
+async fn describe_request(page: &Page, subject: &v1::PersonVersion) -> Result<Html, ErrorDetail> {
     let after = subject
         .revision
         .as_ref()
@@ -260,10 +351,7 @@ async fn describe_request(page: &Page, subject: &v1::PersonVersion) -> Result<Ma
 }
 
 /// Shows a record's open request, or offers to reinstate a voided record.
-pub(super) async fn notice(
-    page: &Page,
-    subject: &v1::PersonVersion,
-) -> Result<Markup, ErrorDetail> {
+pub(super) async fn notice(page: &Page, subject: &v1::PersonVersion) -> Result<Html, ErrorDetail> {
     if open_request(subject).is_some() {
         let request = describe_request(page, subject).await?;
         return Ok(html! {
@@ -283,7 +371,7 @@ pub(super) async fn notice(
 }
 
 /// Links to the event that a refusal names, if the caller may read its record.
-pub(crate) fn obstacle(page: &Page, detail: &ErrorDetail) -> Option<Markup> {
+pub(crate) fn obstacle(page: &Page, detail: &ErrorDetail) -> Option<Html> {
     let cause = detail.causes.iter().find(|it| it.reason == "entry.event")?;
     let [id, version] = cause.arguments.first_chunk()?;
     let (id, version) = (id.parse().ok()?, version.parse().ok()?);

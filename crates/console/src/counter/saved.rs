@@ -43,7 +43,11 @@ pub(crate) async fn saved(
     };
     let readable = subject.as_ref().filter(|it| it.withheld.is_empty());
     let document = v1::DocumentKind::try_from(input.number::<i32>("document.kind"));
-    let document = person::word(page, document.unwrap_or_default().as_str_name());
+    let document = match command {
+        // The registry keeps the entry's own kind, whichever the form sent.
+        Some(CommandName::CorrectDocument) => String::new(),
+        _ => person::word(page, document.unwrap_or_default().as_str_name()),
+    };
     let facts = [
         (
             "saved.time",

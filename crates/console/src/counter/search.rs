@@ -1,9 +1,9 @@
-//! The counter's search box, which also takes the scan of a card.
+//! The counter's search box, which also takes the scan of a card or a document.
 
 use banyan_domain::MobileNumber;
 use banyan_import::values;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{OFFICES, jobs};
 use crate::queue::{self, PAGE_SIZE, Queue, parameter};
@@ -60,9 +60,15 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
         return queue::remember(&page, PATH, input.get("query"));
     }
     let text = queue::query(&page);
-    if let Some(verdict) = crate::cards::scan::verdict(&page, &text).await {
+    let scanned = match Box::pin(crate::documents::scanned(&page, &text)).await? {
+        Some(verdict) => Some(("documents.verify", verdict)),
+        None => crate::cards::scan::verdict(&page, &text)
+            .await
+            .map(|verdict| ("verdict.title", verdict)),
+    };
+    if let Some((title, verdict)) = scanned {
         // The box comes first, so that its focus cannot scroll the verdict out of view.
-        let title = page.t("verdict.title");
+        let title = page.t(title);
         let body = html! { .person-header { h1 { (title) } (quick(&page, true)) } (verdict) };
         return Ok(page.render_bare(title, body));
     }
@@ -86,7 +92,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     Ok(page.render(page.t("counter.title"), body))
 }
 
-pub(crate) fn form(page: &Page, text: &str, error: Option<&str>) -> Markup {
+pub(crate) fn form(page: &Page, text: &str, error: Option<&str>) -> Html {
     html! {
         .card { form method="post" action=(PATH) role="search" autocomplete="off" {
             .field.invalid[error.is_some()] {
@@ -106,7 +112,7 @@ pub(crate) fn form(page: &Page, text: &str, error: Option<&str>) -> Markup {
 }
 
 /// The small box beside a page's heading.
-pub(super) fn quick(page: &Page, has_focus: bool) -> Markup {
+pub(super) fn quick(page: &Page, has_focus: bool) -> Html {
     html! {
         form.quick-search.no-print method="post" action=(PATH) role="search" autocomplete="off" {
             input type="search" id="query" name="query" autofocus[has_focus] spellcheck="false"
@@ -117,7 +123,7 @@ pub(super) fn quick(page: &Page, has_focus: bool) -> Markup {
 }
 
 /// The results, or the key of what is wrong with the text. A number opens its record at once.
-async fn find(page: &Page, text: &str) -> Result<Result<Markup, &'static str>, Failure> {
+async fn find(page: &Page, text: &str) -> Result<Result<Html, &'static str>, Failure> {
     let nobody = html! { p.empty role="status" { (page.t("counter.no_match")) } };
     let mut request = v1::FindPersonsRequest {
         purpose: page.purpose(),
@@ -169,7 +175,7 @@ async fn find(page: &Page, text: &str) -> Result<Result<Markup, &'static str>, F
 async fn by_name(
     page: &Page,
     request: v1::FindPersonsRequest,
-) -> Result<Option<Markup>, ErrorDetail> {
+) -> Result<Option<Html>, ErrorDetail> {
     let number = request.page;
     let found = page.call(request).await?;
     page.saw(found.as_of.as_ref());
@@ -193,7 +199,7 @@ async fn by_name(
 }
 
 /// Searches the documents that this office registered persons from, and then its residents.
-async fn by_details(page: &Page, text: &str) -> Result<Option<Markup>, ErrorDetail> {
+async fn by_details(page: &Page, text: &str) -> Result<Option<Html>, ErrorDetail> {
     let cursor = parameter(page, "cursor");
     let request = |queue: WorkQueue, cursor: &str| v1::ListWorkRequest {
         queue: queue.into(),
@@ -222,7 +228,7 @@ async fn by_details(page: &Page, text: &str) -> Result<Option<Markup>, ErrorDeta
     Ok(Some(list.next_page(&found.cursor).render(page)))
 }
 
-fn row(page: &Page, one: &v1::PersonVersion, how: Option<&v1::NameMatch>) -> Markup {
+fn row(page: &Page, one: &v1::PersonVersion, how: Option<&v1::NameMatch>) -> Html {
     let data = one.data.clone().unwrap_or_default();
     html! {
         th scope="row" {

@@ -4,7 +4,7 @@ use banyan_domain::CommandName as Name;
 use banyan_domain::engine::Feature;
 use banyan_wire::person::date_from_wire;
 use banyan_wire::v1::{self, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::Draft;
 use super::guests;
@@ -59,7 +59,7 @@ pub(super) fn notify(page: &Page, input: &mut Input) -> Draft {
 }
 
 /// The review's table of a notice's guests, or of the guest whose stay only a number names.
-pub(super) async fn review(page: &Page, input: &Input, kind: &Kind) -> Markup {
+pub(super) async fn review(page: &Page, input: &Input, kind: &Kind) -> Html {
     if input.is_new() || !matches!(input.get("step"), "review" | "confirm" | "queue") {
         return html! {};
     }
@@ -87,7 +87,7 @@ pub(super) async fn review(page: &Page, input: &Input, kind: &Kind) -> Markup {
 }
 
 /// What the saved page adds for a notice: each guest's stay, and the next notice of the same host.
-pub(super) async fn saved(page: &Page, input: &Input, accepted: &v1::Accepted) -> Markup {
+pub(super) async fn saved(page: &Page, input: &Input, accepted: &v1::Accepted) -> Html {
     if accepted.stays.is_empty() {
         return html! {};
     }

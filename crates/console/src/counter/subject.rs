@@ -1,14 +1,14 @@
 //! The record that a form acts on: asks whose it is, reads it, and shows what is being decided.
 
-use axum::http::StatusCode;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use banyan_domain::{CommandName as Name, FindingCode, PersonId, PersonRef};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, Tie};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-use super::jobs::{Facts, Job};
+use super::jobs::{Job, Offers};
 use super::record::read_residence;
+use super::referral;
 use crate::form::Field;
 use crate::{Failure, Input, Page, person, ui};
 
@@ -17,28 +17,28 @@ pub(super) struct Subject {
     pub(super) person: v1::PersonVersion,
     /// Read only for the forms of short stays.
     pub(super) residence: Box<v1::PersonResidence>,
-    /// The other side of each link that the command could end.
+    /// The other side of each link that the job can act on.
     pub(super) linked: Vec<(Tie, v1::PersonVersion)>,
     /// The entry that the command decides on, such as a request to void the record.
     entry: Option<v1::Provenance>,
 }
 
-pub(super) fn links_ended_by(
-    command: Name,
+/// The other side of each link on which the service lets the caller do the job.
+async fn read_linked(
+    page: &Page,
+    job: &Job,
     person: &v1::PersonVersion,
-) -> impl Iterator<Item = &v1::Link> {
-    let ties: &[Tie] = match command {
-        Name::EndParentage => &[Tie::Parent, Tie::Child],
-        Name::EndAdoption => &[Tie::AdoptiveParent, Tie::AdoptedChild],
-        Name::EndGuardianship => &[Tie::Guardian, Tie::Ward],
-        Name::BarParent | Name::LiftParentBar => &[Tie::Parent, Tie::AdoptiveParent],
-        Name::PartRecords => &[Tie::KeptRecord, Tie::ClosedRecord],
-        _ => &[],
-    };
-    person
-        .links
-        .iter()
-        .filter(move |link| link.ended.is_none() && ties.contains(&link.tie()))
+) -> Result<Vec<(Tie, v1::PersonVersion)>, Failure> {
+    let (service, mut linked) = (page.service(), Vec::new());
+    for link in service.links_for(page.actor(), PersonId(person.person_id), job.path) {
+        let readable = service.person_reference(page.actor(), link.person)?;
+        if let Some(whose) = readable.or(link.pin.map(PersonRef::Pin)) {
+            let tie = Tie::try_from(link.tie.code()).unwrap_or_default();
+            let other = page.relative(&whose.text()).await?;
+            linked.extend(other.map(|other| (tie, other)));
+        }
+    }
+    Ok(linked)
 }
 
 impl Subject {
@@ -52,14 +52,15 @@ impl Subject {
         let number = input.digits("pin");
         let is_stay = matches!(job.command, Name::AmendStay | Name::WithdrawStay);
         // The key also finds a record whose PIN this form has just replaced or voided.
-        it.person = if input.checked("person") {
-            page.person(input.number("person")).await?
+        let (person, offers) = if input.checked("person") {
+            Offers::by_key(page, input.number("person")).await?
         } else if PersonRef::parse(&number).is_err() {
             return Err(ask(page, job, input, input.posted.then_some("job.bad_number")).into());
         } else {
-            let found = page.look_up(&number).await?;
+            let found = Offers::by_number(page, &number).await?;
             found.ok_or_else(|| ask(page, job, input, Some("job.nobody")))?
         };
+        it.person = *person;
         if it.person.withheld.is_empty() {
             input.suggest("person", it.person.person_id);
         } else if !is_stay {
@@ -76,31 +77,15 @@ impl Subject {
                 read => read?,
             };
         }
-        let facts = Facts {
-            person: &it.person,
-            residence: &it.residence,
-            today: page.today(),
-        };
-        let is_closed = person::is_closed(&it.person) && job.command != Name::PartRecords;
-        if input.is_new() && (is_closed || !(job.fits)(&facts)) {
-            let body = html! {
-                (it.summary(page))
-                p.notice.narrow { (page.t(&format!("job.unfit.{}", if is_closed { "closed" } else { job.path }))) }
-                a.button.secondary href="/console/counter" { (page.t("counter.back")) }
-            };
-            return Err(page.render(page.t(&job.title(page)), body).into());
+        // Of a guest from elsewhere, the service lists only the stays that this office may change.
+        let is_guest = !it.person.withheld.is_empty() && !it.residence.short_stays.is_empty();
+        if input.is_new() && !is_guest && !offers.allows(job.path) {
+            require_unrefused(page, job, &it.person, &offers)?;
+            let is_closed = person::is_closed(&it.person) && job.command != Name::PartRecords;
+            let key = format!("job.unfit.{}", if is_closed { "closed" } else { job.path });
+            return Err(it.instead_of_form(page, job, page.t(&key)));
         }
-        for link in links_ended_by(job.command, &it.person) {
-            let readable = page
-                .service()
-                .person_reference(page.actor(), PersonId(link.person_id))?;
-            let other = match readable {
-                Some(whose) => page.relative(&whose.text()).await?,
-                None if link.pin.is_empty() => None,
-                None => page.relative(&link.pin).await?,
-            };
-            it.linked.extend(other.map(|other| (link.tie(), other)));
-        }
+        it.linked = Box::pin(read_linked(page, job, &it.person)).await?;
         if let Some(version) = it.decided_version(job.command) {
             let request = v1::GetHistoryRequest {
                 pin: person::number(&it.person),
@@ -119,6 +104,16 @@ impl Subject {
         Ok(it)
     }
 
+    /// The page that says why the form does not open.
+    fn instead_of_form(&self, page: &Page, job: &Job, reason: &str) -> Failure {
+        let body = html! {
+            (self.summary(page))
+            p.notice.narrow { (reason) }
+            a.button.secondary href="/console/counter" { (page.t("counter.back")) }
+        };
+        page.render(page.t(&job.title(page)), body).into()
+    }
+
     fn decided_version(&self, command: Name) -> Option<u32> {
         match command {
             Name::AnnulDeath => Some(self.person.death_recorded).filter(|it| *it > 0),
@@ -134,7 +129,7 @@ impl Subject {
         }
     }
 
-    pub(super) fn summary(&self, page: &Page) -> Markup {
+    pub(super) fn summary(&self, page: &Page) -> Html {
         let person = &self.person;
         let mut rows = vec![
             ("field.birth_date", person::birth_date(person)),
@@ -196,7 +191,7 @@ fn ask(page: &Page, job: &Job, input: &Input, problem: Option<&str>) -> Response
     page.render(page.t(&job.title(page)), body)
 }
 
-pub(super) fn help(page: &Page, job: &Job) -> Markup {
+pub(super) fn help(page: &Page, job: &Job) -> Html {
     let lead = html! { @if let Some(help) = page.language.find(&format!("counter.help.{}", job.path)) { p.lead { (help) } } };
     if !page.service().has_level_three() {
         if job.command.metadata().level >= banyan_domain::FeatureLevel::RELEASE_0_3
@@ -217,22 +212,29 @@ pub(super) fn help(page: &Page, job: &Job) -> Markup {
     lead
 }
 
-/// Refuses a form that only a higher office can save, and says how to pass the case on.
-pub(super) fn require_office(page: &Page, job: &Job, input: &Input) -> Result<(), Failure> {
-    let Some(referral) = job.referral(&page.actor().role) else {
+/// Refuses a form that the caller could fill in for this record, but not save.
+pub(super) fn require_unrefused(
+    page: &Page,
+    job: &Job,
+    person: &v1::PersonVersion,
+    offers: &Offers,
+) -> Result<(), Failure> {
+    if let Some(office) = offers.referral(job.path) {
+        return Err(referral::instead_of_form(
+            page,
+            job,
+            office,
+            Some((person, offers)),
+        ));
+    }
+    let Some(refusal) = offers.refusal(job.path) else {
         return Ok(());
     };
-    let body = html! {
-        (help(page, job))
-        p.notice.narrow { strong { (page.t(referral)) } " " (page.t("job.refer_help")) }
-        a.button href={ "/console/counter/request-correction" @if input.checked("person") { "?person=" (input.number::<u64>("person")) } } { (page.t("job.refer")) }
+    let subject = Subject {
+        person: person.clone(),
+        ..Subject::default()
     };
-    Err((
-        StatusCode::FORBIDDEN,
-        page.render(page.t(&job.title(page)), body),
-    )
-        .into_response()
-        .into())
+    Err(subject.instead_of_form(page, job, &page.error_text(&refusal)))
 }
 
 /// A choice among things in the record. The only one is chosen already.

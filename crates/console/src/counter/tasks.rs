@@ -2,7 +2,7 @@
 
 use banyan_domain::Role;
 use banyan_wire::v1::{self, TaskKind, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::OFFICES;
 use crate::queue::{self, PAGE_SIZE, parameter};
@@ -104,7 +104,7 @@ fn move_tabs<const N: usize>(
     }
 }
 
-fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Markup {
+fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::WorkItem) -> Html {
     let actions = actions(page, subject, item);
     let day = |it: v1::Date| (it.year, it.month, it.day);
     html! {
@@ -189,10 +189,14 @@ fn actions(
         Some(TaskKind::DeathRecordedElsewhere | TaskKind::TooManyCandidates) => {
             vec![tab("tasks.review", "correct?change.reviewed=on")]
         }
-        Some(TaskKind::FingerprintDuplicate) => vec![
-            form("command.ReportDuplicate", "duplicate"),
-            tab("tasks.review", "correct?change.reviewed=on"),
-        ],
+        // A report needs the other record, which the service names only to the centre.
+        Some(TaskKind::FingerprintDuplicate) if item.task.iter().any(|it| !it.other.is_empty()) => {
+            vec![
+                form("command.ReportDuplicate", "duplicate"),
+                tab("tasks.review", "correct?change.reviewed=on"),
+            ]
+        }
+        Some(TaskKind::FingerprintDuplicate) => Vec::new(),
         Some(TaskKind::MoveUnanswered) => {
             vec![("tasks.answer_move", "/console/counter/moves".to_owned())]
         }

@@ -8,7 +8,7 @@ use banyan_document::Kind;
 use banyan_document::words::Mark;
 use banyan_domain::{CommandName as Name, PersonId};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{title, wording};
 use crate::{Failure, Page, Reply, ui};
@@ -18,7 +18,7 @@ fn offer(page: &Page, person: u64) -> Vec<(&'static Kind, Result<Vec<Mark>, Erro
     found.ok().flatten().map(|it| it.1).unwrap_or_default()
 }
 
-fn link(page: &Page, kind: &str, person: u64, is_button: bool) -> Markup {
+fn link(page: &Page, kind: &str, person: u64, is_button: bool) -> Html {
     let title = title(page.language, kind).unwrap_or_default();
     html! {
         a.button[is_button] href={ "/console/documents/" (person) "/" (kind) } data-document=(kind) {
@@ -28,18 +28,18 @@ fn link(page: &Page, kind: &str, person: u64, is_button: bool) -> Markup {
 }
 
 /// A button for one kind, if it can be issued now.
-pub(crate) fn button(page: &Page, kind: &str, person: u64) -> Markup {
+pub(crate) fn button(page: &Page, kind: &str, person: u64) -> Html {
     buttons(page, &[kind], person)
 }
 
-fn buttons(page: &Page, kinds: &[&str], person: u64) -> Markup {
+fn buttons(page: &Page, kinds: &[&str], person: u64) -> Html {
     let mut offer = offer(page, person);
     offer.retain(|(kind, marks)| marks.is_ok() && kinds.contains(&kind.name));
     html! { @for (kind, _) in offer { (link(page, kind.name, person, true)) } }
 }
 
 /// Buttons for what the citizen takes home after a command.
-pub(crate) fn for_command(page: &Page, command: Name, person: u64) -> Markup {
+pub(crate) fn for_command(page: &Page, command: Name, person: u64) -> Html {
     let kinds: &[&str] = match command {
         Name::RegisterBirth => &["pin-notice", "birth-extract"],
         Name::RecogniseParent => &["birth-extract"],
@@ -61,16 +61,16 @@ pub(crate) fn for_command(page: &Page, command: Name, person: u64) -> Markup {
         _ => return html! {},
     };
     let buttons = buttons(page, kinds, person);
-    html! { @if !buttons.0.is_empty() { .actions { (buttons) } } }
+    html! { @if !ui::is_empty(&buttons) { .actions { (buttons) } } }
 }
 
 /// The documents of a record.
-pub(crate) fn for_person(page: &Page, person: u64) -> Markup {
+pub(crate) fn for_person(page: &Page, person: u64) -> Html {
     let list = list(page, person, false);
-    html! { @if !list.0.is_empty() { section.card { h2 { (page.t("documents.issue")) } (list) } } }
+    html! { @if !ui::is_empty(&list) { section.card { h2 { (page.t("documents.issue")) } (list) } } }
 }
 
-fn list(page: &Page, person: u64, with_terms: bool) -> Markup {
+fn list(page: &Page, person: u64, with_terms: bool) -> Html {
     let offer = offer(page, person);
     let term = |kind: &Kind| match kind.valid_days {
         Some(days) => page.tf("documents.valid_days", &[&days]),
@@ -134,14 +134,15 @@ pub(super) async fn download(page: Page, Path((person, kind)): Path<(u64, String
         .service()
         .documents_for(page.actor(), PersonId(person))?;
     let pin = found.ok_or(Failure::NotFound)?.0.text();
-    let issued = page
-        .call(v1::IssueDocumentRequest {
-            kind,
-            pin,
-            purpose: page.purpose(),
-        })
-        .await?;
-    Ok(pdf(&issued.document.unwrap_or_default().number, issued.pdf))
+    let request = v1::IssueDocumentRequest {
+        kind,
+        pin,
+        purpose: page.purpose(),
+    };
+    match page.call(request).await {
+        Ok(issued) => Ok(pdf(&issued.document.unwrap_or_default().number, issued.pdf)),
+        Err(detail) => Err(Box::pin(super::unprintable::explain(&page, person, detail)).await),
+    }
 }
 
 pub(crate) fn pdf(number: &str, bytes: Bytes) -> Response {

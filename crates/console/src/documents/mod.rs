@@ -2,11 +2,13 @@
 
 mod issue;
 pub(crate) mod public;
+mod unprintable;
 mod verify;
 
 use axum::Router;
 use banyan_document::{Kind, words};
 pub(crate) use issue::{button, for_command, for_person, pdf};
+pub(crate) use verify::{is_code, scanned};
 
 use crate::i18n::Language;
 use crate::route::{get, get_post};

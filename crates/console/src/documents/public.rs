@@ -5,10 +5,10 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{Method, StatusCode};
-use axum::response::{Html, IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Response};
 use banyan_service::Service;
 use banyan_wire::errors::Code;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::verify::{KEY_SET_TYPE, form, verdict};
 use crate::i18n::Language;
@@ -50,7 +50,7 @@ pub(crate) async fn respond(service: &Service, request: Request) -> Response {
     }
 }
 
-async fn check(service: &Service, language: Language, request: Request) -> Result<Markup, Refusal> {
+async fn check(service: &Service, language: Language, request: Request) -> Result<Html, Refusal> {
     let body = axum::body::to_bytes(request.into_body(), BODY_BYTES_MAX);
     let body = tokio::time::timeout(BODY_TIMEOUT, body)
         .await
@@ -69,7 +69,7 @@ async fn check(service: &Service, language: Language, request: Request) -> Resul
     }
 }
 
-fn page(language: Language, result: &Markup) -> Html<String> {
+fn page(language: Language, result: &Html) -> axum::response::Html<String> {
     let other = match language {
         Language::English => Language::Vietnamese,
         Language::Vietnamese => Language::English,
@@ -88,5 +88,5 @@ fn page(language: Language, result: &Markup) -> Html<String> {
             }
         }
     };
-    Html(layout::document(language, title, header, content).into_string())
+    axum::response::Html(layout::document(language, title, header, content).into_string())
 }

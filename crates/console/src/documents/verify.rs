@@ -2,8 +2,9 @@
 
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse as _;
+use banyan_document::{Invalid, KeySet, is_legacy};
 use banyan_wire::v1::{self, DocumentValidity as Validity};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{title, wording};
 use crate::i18n::Language;
@@ -48,13 +49,32 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     Ok(page.render(page.t("documents.verify"), body))
 }
 
+/// The verdict on text from a search box, if it is a document's code.
+pub(crate) async fn scanned(page: &Page, text: &str) -> Result<Option<Html>, v1::ErrorDetail> {
+    if !is_code(text) {
+        return Ok(None);
+    }
+    let request = v1::VerifyDocumentRequest {
+        code: text.to_owned(),
+        purpose: page.purpose(),
+    };
+    let response = page.call(request).await?;
+    page.saw(response.as_of.as_ref());
+    Ok(Some(verdict(page.language, &response)))
+}
+
+/// Whether the text has the form of a document's code, regardless of its signer.
+pub(crate) fn is_code(text: &str) -> bool {
+    is_legacy(text) || KeySet::default().verify(text).err() != Some(Invalid::Malformed)
+}
+
 pub(super) async fn keys(page: Page) -> Reply {
     let keys = page.call(v1::GetDocumentKeysRequest {}).await?;
     Ok(([(CONTENT_TYPE, KEY_SET_TYPE)], keys.key_set).into_response())
 }
 
 /// `for_scanner` puts the cursor into the field, for a counter's hand scanner.
-pub(super) fn form(language: Language, keys_path: &str, for_scanner: bool) -> Markup {
+pub(super) fn form(language: Language, keys_path: &str, for_scanner: bool) -> Html {
     html! {
         .card {
             form id="verify" method="post" autocomplete="off" data-scanner[for_scanner] {
@@ -74,7 +94,7 @@ pub(super) fn form(language: Language, keys_path: &str, for_scanner: bool) -> Ma
     }
 }
 
-pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse) -> Markup {
+pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse) -> Html {
     let (validity, document) = (response.validity(), response.document.as_ref());
     // Anybody could paste a code without facts onto another page.
     let is_bare = validity == Validity::Valid && document.is_some_and(|it| it.facts.is_empty());
@@ -84,6 +104,10 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
         Validity::Authentic => ("documents.authentic", "warn"),
         Validity::Outdated => ("documents.outdated", "bad"),
         Validity::Expired => ("documents.expired", "bad"),
+        // Text that is no code, such as the printed number, says nothing about the paper.
+        Validity::Invalid if response.reason == Invalid::Malformed.word() => {
+            ("documents.unread", "warn")
+        }
         Validity::Invalid | Validity::Unspecified => ("documents.invalid", "bad"),
     };
     let is_specimen = document.is_some_and(|it| it.specimen);
@@ -121,6 +145,32 @@ pub(super) fn verdict(language: Language, response: &v1::VerifyDocumentResponse)
                     }))
                 }
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_code_that_was_read_is_called_not_valid() {
+        for &cause in Invalid::ALL {
+            let response = v1::VerifyDocumentResponse {
+                validity: Validity::Invalid.into(),
+                reason: cause.word().into(),
+                ..Default::default()
+            };
+            let shown = verdict(Language::English, &response).into_string();
+            assert_eq!(shown.contains("Not valid"), cause != Invalid::Malformed);
+        }
+    }
+
+    #[test]
+    fn a_code_is_told_from_a_search() {
+        assert!(is_code("BNY1.AAAA"));
+        for text in ["", "Lê Văn Mẫu 3.4.1990", "001090123456", "77/2019"] {
+            assert!(!is_code(text), "{text}");
         }
     }
 }

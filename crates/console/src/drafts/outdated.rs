@@ -5,7 +5,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::store::Stage;
 use crate::{Failure, Input, Page, ui};
@@ -13,7 +13,7 @@ use crate::{Failure, Input, Page, ui};
 const STAMP: &str = "incarnation";
 
 /// The hidden field that says in which incarnation a form was shown.
-pub(crate) fn stamp(page: &Page) -> Markup {
+pub(crate) fn stamp(page: &Page) -> Html {
     ui::hidden(STAMP, &page.service().consensus.incarnation().to_string())
 }
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use banyan_wire::v1::{self, CardState, LifeStatus, LinkEnding, TaskKind, Tie};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::shared;
 use crate::counter::{family, reversal};
 use crate::person::{self, ByNumber, word};
-use crate::{Page, ui};
+use crate::{Page, relation, ui};
 
 #[derive(Default)]
 pub(super) struct Description {
@@ -87,7 +87,7 @@ impl Description {
         out
     }
 
-    pub(super) fn render(&self, page: &Page) -> Markup {
+    pub(super) fn render(&self, page: &Page) -> Html {
         let list = |lines: &[String]| html! { ul { @for line in lines { li { (line) } } } };
         html! {
             @for line in &self.overruled { p.notice.warn { (line) } }
@@ -311,10 +311,19 @@ impl Writer<'_> {
                 effect.head_changes && !effect.head_missing && after > 0,
             ),
         ];
+        let corrected = effect.corrected.iter().map(|it| {
+            let old = relation::label(page, it.before(), &it.before_text, it.sex());
+            let new = relation::label(page, it.after(), &it.after_text, it.sex());
+            page.tf(
+                "effects.relation",
+                &[&ui::name(it.name.as_ref()), &old, &new],
+            )
+        });
         let lines = facts
             .iter()
             .filter(|it| it.1)
-            .map(|it| page.tf(it.0, &[&before, &after]));
+            .map(|it| page.tf(it.0, &[&before, &after]))
+            .chain(corrected);
         let subject = page.tf("effects.household", &[&page.place(effect.place.as_ref())]);
         self.out.changes.push((subject, lines.collect()));
         for member in &effect.overruled {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::engine::Feature;
 use banyan_wire::v1::{self, Relation, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{Page, person, relation, ui};
 
@@ -34,7 +34,7 @@ impl Family {
             return Some(Self::of_household(page, household));
         }
         let (sentence, persons) = match command.kind.as_ref()? {
-            Kind::RequestMove(request) => requested(page, request, effects.records.is_empty())?,
+            Kind::RequestMove(request) => requested(page, request, effects.move_waits)?,
             Kind::EndStay(end) if !end.others.is_empty() => {
                 let pins = std::iter::once(&end.pin).chain(&end.others);
                 let persons = pins.map(|pin| v1::Newcomer {
@@ -97,7 +97,7 @@ impl Family {
         self.rows.iter().map(|row| row.person_id).collect()
     }
 
-    pub(super) fn render(&self, page: &Page) -> Markup {
+    pub(super) fn render(&self, page: &Page) -> Html {
         let has_relations = self.rows.iter().any(|row| !row.relation.is_empty());
         let mut heads = vec!["field.name", "field.pin", "field.birth_date"];
         heads.extend(has_relations.then_some("field.relation"));

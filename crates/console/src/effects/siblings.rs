@@ -7,7 +7,7 @@ use banyan_domain::values::limits::FIND_LIMIT_MAX;
 use banyan_domain::{CommandName, fold};
 use banyan_service::access::AsRelatives;
 use banyan_wire::v1::{self, ErrorDetail, Tie, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::counter::{family, households};
 use crate::{Page, outbox, person, ui};
@@ -62,7 +62,7 @@ impl Siblings {
         })
     }
 
-    pub(super) fn render(&self, page: &Page) -> Markup {
+    pub(super) fn render(&self, page: &Page) -> Html {
         let heads = ["field.name", "field.birth_date", "field.pin"].map(|key| page.t(key));
         let rows = html! {
             @for child in &self.children {

@@ -5,7 +5,7 @@ use banyan_domain::{PersonField, PersonRef};
 use banyan_wire::person::date_from_wire;
 use banyan_wire::text::date;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::finder::is_number;
 use super::former;
@@ -55,10 +55,14 @@ enum Control {
     /// A button that shows the form again, with the field's name as the step.
     Button,
     Text,
+    /// Any text, with a list of known values that typing narrows.
+    Suggested(Choices),
     Textarea,
     Digits,
     /// A PIN, shown with its holder's name on the review page.
     Person,
+    /// A person whom an earlier page chose. The form shows the PIN, but cannot change it.
+    FixedPerson,
     Name,
     Date,
     Place(Extent),
@@ -112,7 +116,7 @@ impl Field {
     }
 
     constructors!(text: Text, textarea: Textarea, digits: Digits, person: Person, name: Name);
-    constructors!(date: Date, check: Check, file: File, button: Button);
+    constructors!(date: Date, check: Check, file: File, button: Button, fixed_person: FixedPerson);
 
     constructors!(country: Country, countries: Countries);
 
@@ -186,6 +190,10 @@ impl Field {
         Self::new(name, label, Control::Select(choices))
     }
 
+    pub(crate) fn suggested(name: &str, label: &str, choices: Choices) -> Self {
+        Self::new(name, label, Control::Suggested(choices))
+    }
+
     pub(crate) fn radios(name: &str, label: &str, choices: Choices) -> Self {
         Self::new(name, label, Control::Radios(choices))
     }
@@ -241,7 +249,7 @@ impl Field {
     pub(super) fn is_editable(&self) -> bool {
         !matches!(
             self.control,
-            Control::Hidden | Control::Heading | Control::Office
+            Control::Hidden | Control::Heading | Control::Office | Control::FixedPerson
         )
     }
 
@@ -261,7 +269,7 @@ impl Field {
     }
 
     /// Says whether a card that was scanned into this field is valid.
-    pub(super) async fn scanned_card(&self, page: &Page, input: &Input) -> Option<Markup> {
+    pub(super) async fn scanned_card(&self, page: &Page, input: &Input) -> Option<Html> {
         match self.control {
             Control::Person => crate::cards::scan::verdict(page, input.get(&self.name)).await,
             _ => None,
@@ -353,10 +361,12 @@ impl Field {
                 .find(|(known, _)| known == value)
                 .map_or(value, |(_, label)| label)
                 .to_owned(),
-            Control::Person if !value.is_empty() => match self.read_holder(page, input).await {
-                Some(holder) => person::identity(&holder),
-                _ => value.to_owned(),
-            },
+            Control::Person | Control::FixedPerson if !value.is_empty() => {
+                match self.read_holder(page, input).await {
+                    Some(holder) => person::identity(&holder),
+                    _ => value.to_owned(),
+                }
+            }
             _ => value.to_owned(),
         }
     }
@@ -373,7 +383,7 @@ impl Field {
 
     /// The name and birth date of the person whose number is in this field.
     pub(super) async fn holder(&self, page: &Page, input: &Input) -> Option<String> {
-        if self.control != Control::Person {
+        if !matches!(self.control, Control::Person | Control::FixedPerson) {
             return None;
         }
         let found = self.read_holder(page, input).await?;
@@ -383,7 +393,7 @@ impl Field {
         ))
     }
 
-    pub(crate) fn render(&self, page: &Page, input: &Input, error: Option<&str>) -> Markup {
+    pub(crate) fn render(&self, page: &Page, input: &Input, error: Option<&str>) -> Html {
         self.render_with(page, input, error, None)
     }
 
@@ -393,7 +403,7 @@ impl Field {
         input: &Input,
         error: Option<&str>,
         holder: Option<&str>,
-    ) -> Markup {
+    ) -> Html {
         let (name, value) = (self.name.as_str(), input.get(&self.name));
         let label = html! {
             (page.t(&self.label))
@@ -407,7 +417,7 @@ impl Field {
                 @if let Some(error) = error { p.error { (error) } }
             }
         };
-        let group = |controls: Markup| {
+        let group = |controls: Html| {
             html! {
                 fieldset.field.invalid[error.is_some()] id=(name) aria-describedby=(help_id) { legend { (label) } (help) (controls) }
             }
@@ -415,6 +425,12 @@ impl Field {
         match &self.control {
             Control::Heading => html! { h2 { (page.t(&self.label)) } },
             Control::Hidden => ui::hidden(name, value),
+            Control::FixedPerson => html! {
+                .field.half {
+                    p { (label) br; strong { @if let Some(holder) = holder { (holder) " · " } (value) } }
+                    (ui::hidden(name, value))
+                }
+            },
             Control::Button => html! {
                 p { button.button.secondary name="step" value=(name) autofocus[input.get("step") == name] { (page.t(&self.label)) } }
             },
@@ -460,7 +476,7 @@ impl Field {
         help: &str,
         invalid: bool,
         holder: Option<&str>,
-    ) -> Markup {
+    ) -> Html {
         let name = &self.name;
         let numeric = self.control == Control::Digits;
         let shortcuts = Some(self.shortcuts.as_str()).filter(|it| !it.is_empty());
@@ -472,12 +488,16 @@ impl Field {
                 }
             }
         };
+        let list = matches!(self.control, Control::Suggested(_)).then(|| format!("{name}-list"));
         let text = html! {
-            input.short[numeric || self.control == Control::Date] type="text" id=(name) name=(name) value=(value)
+            input.short[numeric || self.control == Control::Date] type="text" id=(name) name=(name) value=(value) list=[list.as_deref()]
                 inputmode=[numeric.then_some("numeric")] spellcheck="false" aria-describedby=(help) aria-invalid=(invalid);
         };
         match &self.control {
             Control::Select(choices) => select(choices),
+            Control::Suggested(choices) => {
+                html! { (text) datalist id=[list.as_deref()] { (options(choices, "")) } }
+            }
             Control::Country => select(&picker::countries(page)),
             Control::Person => html! {
                 .finder data-failed=(page.t("form.find_failed")) {
@@ -498,7 +518,7 @@ impl Field {
 }
 
 /// Also lists a stored value that is no choice today, so that an untouched field keeps it.
-pub(super) fn options_keeping(page: &Page, choices: &Choices, value: &str) -> Markup {
+pub(super) fn options_keeping(page: &Page, choices: &Choices, value: &str) -> Html {
     let is_listed = value.is_empty() || choices.iter().any(|(choice, _)| choice == value);
     html! {
         (options(choices, value))
@@ -506,7 +526,7 @@ pub(super) fn options_keeping(page: &Page, choices: &Choices, value: &str) -> Ma
     }
 }
 
-fn options(choices: &[(String, String)], value: &str) -> Markup {
+fn options(choices: &[(String, String)], value: &str) -> Html {
     html! { @for (choice, text) in choices { option value=(choice) selected[choice == value] { (text) } } }
 }
 

@@ -1,19 +1,18 @@
 //! Finds a person by name for a field that takes their number.
 
-use axum::response::Html;
 use banyan_import::values;
 use banyan_service::access::AsRelatives;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{Input, Page, person, ui};
 
 const RESULTS_MAX: u32 = 10;
 
 /// Serves the choices that the script shows below the field.
-pub(crate) async fn find_person(page: Page, input: Input) -> Html<String> {
+pub(crate) async fn find_person(page: Page, input: Input) -> axum::response::Html<String> {
     let found = Box::pin(choices(&page, &input)).await;
-    Html(
+    axum::response::Html(
         found
             .unwrap_or_else(|text| html! { p.error { (text) } })
             .into_string(),
@@ -22,7 +21,7 @@ pub(crate) async fn find_person(page: Page, input: Input) -> Html<String> {
 
 /// The field may be a parent or spouse on another person's form, so the choices are read as
 /// relatives. The form reads its own subject separately.
-async fn choices(page: &Page, input: &Input) -> Result<Markup, String> {
+async fn choices(page: &Page, input: &Input) -> Result<Html, String> {
     let (text, number) = (input.get("query"), input.digits("query").to_uppercase());
     let (persons, more) = if is_number(&number) {
         let found = page

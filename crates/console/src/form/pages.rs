@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::CommandName;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Field, Form, Problem};
 use crate::drafts::Step;
@@ -23,7 +23,7 @@ impl Form {
         page: &Page,
         input: &Input,
         problems: &[Problem],
-        advice: Option<Markup>,
+        advice: Option<Html>,
     ) -> Response {
         let step = match problems {
             [] if input.is_new() => Step::New,
@@ -144,7 +144,7 @@ impl Form {
         page.render_bare(page.t("form.review"), body)
     }
 
-    fn frame(&self, page: &Page, input: &Input, content: Markup, buttons: Markup) -> Markup {
+    fn frame(&self, page: &Page, input: &Input, content: Html, buttons: Html) -> Html {
         let unconfirmed = input.get("unconfirmed");
         html! {
             @if !unconfirmed.is_empty() {
@@ -176,7 +176,7 @@ impl Form {
 }
 
 /// The answers under one heading, each with a link to its field.
-async fn section(page: &Page, input: &Input, fields: &[Field], has_table: bool) -> Markup {
+async fn section(page: &Page, input: &Input, fields: &[Field], has_table: bool) -> Html {
     let mut rows = Vec::new();
     for field in fields {
         if has_table && field.is_in_table {

@@ -4,11 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::extract::Path;
-use axum::response::Html;
 use banyan_domain::{AreaCode, CalendarDate, UnitsOn, fold};
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::field::{Choices, options_keeping};
 use super::former::{self, Former};
@@ -33,7 +32,7 @@ pub(super) enum Extent {
 pub(crate) async fn wards(
     page: Page,
     Path(province): Path<String>,
-) -> Result<Html<String>, Failure> {
+) -> Result<axum::response::Html<String>, Failure> {
     let (known, query) = (
         page.service().units()?,
         page.uri.query().unwrap_or_default(),
@@ -46,7 +45,7 @@ pub(crate) async fn wards(
         "",
         query,
     );
-    Ok(Html(options.into_string()))
+    Ok(axum::response::Html(options.into_string()))
 }
 
 /// The caller's area as a place.
@@ -68,7 +67,7 @@ pub(super) fn countries(page: &Page) -> Choices {
 }
 
 /// A list for each chosen country, and one to add another.
-pub(super) fn nationalities(page: &Page, name: &str, label: &str, value: &str) -> Markup {
+pub(super) fn nationalities(page: &Page, name: &str, label: &str, value: &str) -> Html {
     const LISTS_MAX: usize = 16;
     let (all, mut codes) = (countries(page), banyan_wire::text::countries(value));
     codes.resize((codes.len() + 1).clamp(2, LISTS_MAX), String::new());
@@ -91,7 +90,7 @@ pub(super) fn controls(
     name: &str,
     extent: Extent,
     is_past: bool,
-) -> Markup {
+) -> Html {
     let is_area = extent == Extent::Area;
     let known = match page.service().units() {
         Ok(known) => known,
@@ -143,7 +142,7 @@ pub(super) fn controls(
 }
 
 /// Today's units. The script also matches the names in `data-also`.
-fn current_options(choices: &Choices, aliases: &BTreeMap<String, String>, value: &str) -> Markup {
+fn current_options(choices: &Choices, aliases: &BTreeMap<String, String>, value: &str) -> Html {
     html! {
         @for (code, name) in choices {
             option value=(code) selected[code == value] data-also=[code.rsplit('.').next().and_then(|it| aliases.get(it))] { (name) }
@@ -151,7 +150,7 @@ fn current_options(choices: &Choices, aliases: &BTreeMap<String, String>, value:
     }
 }
 
-fn former_option(page: &Page, unit: &Former<'_>, code: &str, value: &str) -> Markup {
+fn former_option(page: &Page, unit: &Former<'_>, code: &str, value: &str) -> Html {
     let last_day = ui::date(Some(&date_to_wire(unit.last_day)));
     html! {
         option value=(code) selected[code == value] data-former=(unit.names[0]) { (page.tf("form.former", &[&unit.names[0], &last_day])) }
@@ -164,7 +163,7 @@ fn province_options(
     eves: &[CalendarDate],
     value: &str,
     query: &str,
-) -> Markup {
+) -> Html {
     let provinces = units.provinces();
     let mut provinces =
         Choices::from_iter(provinces.map(|(code, name)| (code.as_str().into(), name.into())));
@@ -191,7 +190,7 @@ fn ward_options(
     province: &str,
     value: &str,
     query: &str,
-) -> Markup {
+) -> Html {
     let code = |it: &Former<'_>| format!("{}.{}", it.place.district, it.place.ward);
     let districts = current_wards(units, province, query == DISTRICTS);
     let area = AreaCode::parse(province).ok();

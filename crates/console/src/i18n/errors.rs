@@ -9,7 +9,7 @@ use banyan_wire::text::{
 };
 use banyan_wire::v1::{Cause, ErrorDetail, FieldFault};
 
-use super::Language;
+use super::{Language, next_steps};
 use crate::failure::is_temporary;
 use crate::ui;
 
@@ -21,8 +21,11 @@ impl Language {
             .causes
             .iter()
             .chain(of_faults.filter(|_| detail.causes.is_empty()));
-        let mut texts = Vec::from_iter(causes.filter_map(|it| self.cause_text(it)));
+        let mut texts = Vec::from_iter(causes.clone().filter_map(|it| self.cause_text(it)));
         texts.dedup();
+        // One step is enough, and it comes last.
+        let mut steps = causes.filter_map(|it| self.next_step(&it.reason));
+        texts.extend(steps.next().map(str::to_owned));
         if texts.is_empty() {
             self.explain(detail, None)
         } else {
@@ -37,19 +40,28 @@ impl Language {
 
     /// Describes one cause. The code stands in if a node of another release sent no known one.
     pub(crate) fn explain(self, detail: &ErrorDetail, cause: Option<&Cause>) -> String {
-        cause.and_then(|it| self.cause_text(it)).unwrap_or_else(|| {
-            let other = if is_temporary(detail) {
-                "failure.retry"
-            } else {
-                "failure.other"
-            };
-            // An error may have its own advice for a field.
-            let field = detail.faults.first().map_or("", |it| &it.field);
-            self.find(&format!("{}.{field}", detail.name))
-                .or_else(|| self.find(&detail.name))
-                .unwrap_or_else(|| self.t(other))
-                .to_owned()
-        })
+        let of_cause = cause.and_then(|it| Some((self.cause_text(it)?, &it.reason)));
+        if let Some((text, reason)) = of_cause {
+            return self.with_step(&text, reason);
+        }
+        // An error may have its own advice for a field.
+        let field = detail.faults.first().map_or("", |it| &it.field);
+        if let Some(text) = self.find(&format!("{}.{field}", detail.name)) {
+            return text.to_owned();
+        }
+        match self.find(&detail.name) {
+            Some(text) => self.with_step(text, &detail.name),
+            None if is_temporary(detail) => self.t("failure.retry").to_owned(),
+            None => self.t("failure.other").to_owned(),
+        }
+    }
+
+    fn next_step(self, refusal: &str) -> Option<&'static str> {
+        next_steps::after(refusal).map(|key| self.t(key))
+    }
+
+    fn with_step(self, text: &str, refusal: &str) -> String {
+        ui::join(" ", [text, self.next_step(refusal).unwrap_or_default()])
     }
 
     /// Describes the fault or note of a parser that runs in the console itself.
@@ -86,6 +98,8 @@ impl Language {
         let text = self.find(&key)?;
         let reason = cause.reason.split_once('.').unwrap_or_default();
         match (reason, &cause.arguments[..]) {
+            // These are about the images, whatever the state of the file.
+            (("card", "old_enough_for_prints" | "portrait_needed"), _) => Some(text.to_owned()),
             (("card", _), [state]) if let Some(state) = self.find(state) => Some(format!(
                 "{text} {}",
                 self.tf("failure.card_state", &[&state])
@@ -106,16 +120,31 @@ impl Language {
 
     /// Names fields of a record.
     pub(crate) fn fields(self, names: &[String]) -> String {
-        let label = |name: &String| {
-            self.find(&format!("field.{name}"))
-                .map_or_else(|| name.clone(), str::to_owned)
-        };
-        ui::join(", ", names.iter().map(label))
+        ui::join(", ", names.iter().map(|it| self.field_label(it)))
+    }
+
+    /// Names the field at a path, such as `guests[0].birth_date`. The path itself is never shown.
+    pub(crate) fn field_label(self, path: &str) -> String {
+        let parts = path.split('.').filter(|it| *it != "data");
+        let names = parts.filter_map(|it| it.split('[').next());
+        let labels = Vec::from_iter(names.filter_map(|it| self.part_label(it)));
+        match labels.is_empty() {
+            true => self.t("fault_field.unknown").to_owned(),
+            false => ui::join(" – ", labels),
+        }
+    }
+
+    fn part_label(self, name: &str) -> Option<&'static str> {
+        self.find(&format!("field.{name}"))
+            .or_else(|| self.find(&format!("fault_field.{name}")))
     }
 
     fn argument(self, reason: (&str, &str), text: &str) -> String {
         match reason {
             _ if text.parse::<u64>().is_ok() => text.to_owned(),
+            ("document", "unprintable_item" | "unprintable_member") => {
+                crate::documents::wording(self).label(text).to_owned()
+            }
             ("entry", "event") if let Some(name) = self.find(&format!("command.{text}")) => {
                 name.to_owned()
             }

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use axum::extract::{Multipart, State};
-use axum::response::{Html, IntoResponse as _};
+use axum::response::IntoResponse as _;
 use banyan_domain::law::policy::Denial;
 use banyan_domain::{FindingCode, IdempotencyKey, ImportId, Timestamp};
 use banyan_import::forms::{Column, Row, column_of};
@@ -15,10 +15,10 @@ use banyan_service::pipeline::panics::contain;
 use banyan_wire::errors::Code;
 use banyan_wire::stages_of;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::upload::{BYTES_MAX, Source, Stop, Upload, households};
-use super::{columns, workbooks};
+use super::{columns, referrals, workbooks};
 use crate::counter::OFFICES;
 use crate::failure::is_temporary;
 use crate::form::own_place;
@@ -40,6 +40,8 @@ enum Status {
     Replaced,
     /// The person is registered, and the row has nothing new.
     Replayed,
+    /// The row waits for the centre.
+    Referred,
     Rejected,
 }
 
@@ -75,7 +77,7 @@ async fn parse<T: Send + 'static>(
 /// Returns the preview or the progress after one more batch as a fragment, or the rejected rows.
 pub(super) async fn step(State(console): State<Console>, page: Page, parts: Multipart) -> Reply {
     page.require(OFFICES)?;
-    let fragment = |markup: Markup| Ok(Html(markup.into_string()).into_response());
+    let fragment = |markup: Html| Ok(axum::response::Html(markup.into_string()).into_response());
     let refusal = |text: &str| html! { .notice.bad role="alert" { h2 { (page.t("import.unreadable")) } p { (text) } } };
     let (input, mut files) = Input::multipart(parts).await?;
     let file = match files.remove("file") {
@@ -228,6 +230,9 @@ async fn submit(
 }
 
 fn entered(page: &Page, accepted: &v1::Accepted, report: &v1::RowReport) -> Verdict {
+    if report.referred {
+        return (Status::Referred, vec![page.t("referral.why").to_owned()]);
+    }
     let status = match report.class() {
         v1::RowClass::Same | v1::RowClass::Stale => Status::Replayed,
         v1::RowClass::Changed if report.replaced.is_empty() => Status::Corrected,
@@ -320,7 +325,7 @@ fn name(row: &Row, written: &str) -> String {
     data(row).map_or_else(|| written.to_owned(), |it| ui::name(it.name.as_ref()))
 }
 
-fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
+fn describe(page: &Page, (status, remarks): &Verdict) -> Html {
     html! {
         @match status {
             Status::Accepted if remarks.is_empty() => span.tag.good { (page.t("import.valid")) },
@@ -328,13 +333,14 @@ fn describe(page: &Page, (status, remarks): &Verdict) -> Markup {
             Status::Corrected => span.tag.warn { (page.t("import.changes")) },
             Status::Replaced => span.tag.bad { (page.t("import.replacing")) },
             Status::Replayed => span.tag { (page.t("import.replayed")) },
+            Status::Referred => span.tag.warn { (page.t("referral.for_centre")) },
             Status::Rejected => span.tag.bad { (page.t("import.rejected")) },
         }
         " " (remarks.join(" · "))
     }
 }
 
-fn start_button(page: &Page, input: &Input) -> Markup {
+fn start_button(page: &Page, input: &Input) -> Html {
     let label = match input.checked("update") {
         true => "import.start_update",
         false => "import.start",
@@ -342,7 +348,7 @@ fn start_button(page: &Page, input: &Input) -> Markup {
     html! { button.button name="step" value="import" { (page.t(label)) } }
 }
 
-fn survey(page: &Page, input: &Input, total: u64, found: &[u64]) -> Markup {
+fn survey(page: &Page, input: &Input, total: u64, found: &[u64]) -> Html {
     let all = [&households(input)[..], found].concat();
     let done = all.len() as u64;
     html! {
@@ -354,7 +360,7 @@ fn survey(page: &Page, input: &Input, total: u64, found: &[u64]) -> Markup {
     }
 }
 
-fn preview(page: &Page, input: &Input, upload: &Upload, verdicts: &[Verdict]) -> Markup {
+fn preview(page: &Page, input: &Input, upload: &Upload, verdicts: &[Verdict]) -> Html {
     let title = page.tf(
         "import.first_rows",
         &[&upload.rows.len(), &page.number(upload.total)],
@@ -398,7 +404,7 @@ fn progress(
     (upload, id): (&Upload, ImportId),
     verdicts: &[Verdict],
     queried: u64,
-) -> Markup {
+) -> Html {
     let queried = u64::from(input.number::<u32>("queried")) + queried;
     let sum = |name: &str, statuses: &[Status]| {
         u64::from(input.number::<u32>(name))
@@ -409,6 +415,7 @@ fn progress(
     };
     let done = u64::from(input.number::<u32>("done")) + verdicts.len() as u64;
     let (is_check, finished) = (input.get("step") == "check", done >= upload.total);
+    let referred = sum("referred", &[Status::Referred]);
     let is_update = input.checked("update");
     let entered = match (is_update, is_check) {
         (true, true) => "import.changes",
@@ -451,9 +458,11 @@ fn progress(
         h2 { (page.t(title)) }
         p { label { (page.tf("import.progress", &[&page.number(done), &page.number(upload.total)])) progress value=(done) max=(upload.total) {} } }
         .grid { @for (_, label, count) in counts { .stat { strong { (page.number(count)) } span { (page.t(label)) } } } }
+        (referrals::note(page, referred, finished && !is_check))
         @if !finished {
             (ui::hidden("done", &done.to_string()))
             (ui::hidden("queried", &queried.to_string()))
+            (ui::hidden("referred", &referred.to_string()))
             @for name in ["households", "surveyed"] { (ui::hidden(name, input.get(name))) }
             @for (name, _, count) in counts { (ui::hidden(name, &count.to_string())) }
             button.button name="step" value=(input.get("step")) data-next { (page.t("form.continue")) }

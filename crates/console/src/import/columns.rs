@@ -1,7 +1,7 @@
 //! The columns of a file in the officer's words, and the controls that assign them.
 
 use banyan_import::forms::COLUMNS;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::i18n::Language;
 use crate::{Input, Page};
@@ -73,7 +73,7 @@ pub(super) fn assigned(input: &Input) -> impl Iterator<Item = (usize, &str)> {
 }
 
 /// A list of choices for each column. Those that need one are shown first.
-pub(super) fn controls(page: &Page, input: &Input, header: &Header) -> Markup {
+pub(super) fn controls(page: &Page, input: &Input, header: &Header) -> Html {
     let choices = Vec::from_iter(
         targets()
             .into_iter()

@@ -6,7 +6,7 @@ use axum::extract::Path;
 use banyan_domain::{ImportId, PersonId};
 use banyan_import::UndoState as State;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::undo::STEPS;
 use super::upload::ROWS_MAX;
@@ -118,7 +118,7 @@ pub(super) async fn read(page: &Page, id: &str) -> Result<(Vec<Record>, bool), F
 }
 
 /// The open requests to void these records.
-pub(super) fn requests(records: &[Record]) -> Markup {
+pub(super) fn requests(records: &[Record]) -> Html {
     let all =
         std::collections::BTreeSet::from_iter(records.iter().filter_map(|it| it.request.as_ref()));
     html! { @for text in all { p.notice.warn { (text) } } }
@@ -153,6 +153,7 @@ pub(super) async fn imports(page: Page, input: Input) -> Reply {
             td { a href=(super::path(&it.id)) { (ui::time(it.time_ms)) } }
             td { (ui::join(" · ", [it.principal.clone(), page.unit_name(&it.area)])) }
             td { (it.list_number) }
+            td { a href={ "/console/lists/import?import=" (it.id) } { (it.id) } }
             td { (count(&page, it.records.into(), it.more_records)) }
             td {
                 @if it.void_requested { span.tag.warn { (page.t("import.has_requests")) } }
@@ -167,6 +168,7 @@ pub(super) async fn imports(page: Page, input: Input) -> Reply {
         "import.time",
         "import.officer",
         "import.list_number",
+        "report.import_id",
         "import.records",
         "field.status",
     ];

@@ -3,8 +3,9 @@
 use axum::extract::Path;
 use banyan_import::{UndoState as State, UndoStep};
 use banyan_wire::errors::Code;
+use banyan_wire::referrals::{self, Referral};
 use banyan_wire::v1::{self, ErrorDetail, batch_answer::Answer};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::list::{self, Record};
 use crate::counter::OFFICES;
@@ -105,28 +106,65 @@ pub(super) async fn form(
             ..input.command(step.undo.kind(void, record.version))
         }
     };
-    if matches!(input.get("step"), "review" | "check")
-        || input.get("step") == "confirm" && page.is_replay()
-    {
-        match send(&page, &id, step.undo, &records, &command, true).await {
-            Ok(kept) if kept.len() == records.len() => {
-                return Ok(form.refused(&page, &input, &kept[0].1).await);
+    let dry_run = Box::pin(async {
+        let mut kept = send(&page, &id, step.undo, &records, &command, true).await?;
+        match kept.len() == records.len() {
+            true => Err(kept.swap_remove(0).1),
+            false => {
+                let referred = Box::pin(withdraw_referrals(&page, &id, step.undo, true)).await?;
+                Ok(effects(&page, records.len(), referred, &kept))
             }
-            Ok(kept) => form = form.review_note(effects(&page, records.len(), &kept)),
-            Err(detail) => return Ok(form.refused(&page, &input, &detail).await),
         }
-    }
+    });
+    let form = Box::pin(form.preview(&page, &input, dry_run)).await?;
     form.confirm(&page, &input).await?;
-    Ok(
-        match send(&page, &id, step.undo, &records, &command, false).await {
-            Ok(_) => ui::redirect(&super::path(&id)),
-            Err(detail) => {
-                form.refuse_if(true, "import.interrupted")
-                    .refused(&page, &input, &detail)
-                    .await
-            }
-        },
-    )
+    // The referrals go first, because a step can be repeated only while it has records left.
+    let taken = Box::pin(async {
+        withdraw_referrals(&page, &id, step.undo, false).await?;
+        send(&page, &id, step.undo, &records, &command, false).await
+    });
+    Ok(match taken.await {
+        Ok(_) => ui::redirect(&super::path(&id)),
+        Err(detail) => {
+            form.refuse_if(true, "import.interrupted")
+                .refused(&page, &input, &detail)
+                .await
+        }
+    })
+}
+
+/// Takes the import's open referrals out of the centre's queue, and returns how many.
+async fn withdraw_referrals(
+    page: &Page,
+    id: &str,
+    step: UndoStep,
+    dry_run: bool,
+) -> Result<u64, ErrorDetail> {
+    if !matches!(step, UndoStep::Request | UndoStep::Approve) {
+        return Ok(0);
+    }
+    let mut request = v1::ListDraftsRequest {
+        kind: v1::DraftKind::Referral.into(),
+        purpose: page.purpose(),
+        ..Default::default()
+    };
+    let mut withdrawn = 0;
+    loop {
+        let listed = page.call(request.clone()).await?;
+        let commands = Vec::from_iter(
+            (listed.drafts.iter().filter_map(Referral::of))
+                .filter(|row| row.is_undone_with(id))
+                .map(|row| row.saved_as(referrals::State::Withdrawn, Some(page.office()))),
+        );
+        if !commands.is_empty() {
+            let refusals = submit(page, "", commands, dry_run).await?;
+            withdrawn += refusals.iter().filter(|refusal| refusal.is_none()).count() as u64;
+        }
+        if listed.cursor.is_empty() {
+            return Ok(withdrawn);
+        }
+        request.cursor = listed.cursor;
+    }
 }
 
 async fn send<'a>(
@@ -187,11 +225,12 @@ async fn submit(
     Ok(refusals)
 }
 
-fn effects(page: &Page, records: usize, kept: &Kept<'_>) -> Markup {
+fn effects(page: &Page, records: usize, referred: u64, kept: &Kept<'_>) -> Html {
     let rows = html! { @for (it, cause) in kept { tr { td { a href=(it.path) { (it.identity) } } td { (page.error_text(cause)) } } } };
     let heads = ["import.person", "field.reason"].map(|key| page.t(key));
     html! {
         p.notice.warn { strong { (page.tf("import.affected", &[&page.number((records - kept.len()) as u64)])) } }
+        @if referred > 0 { p { (page.tf("referral.undone", &[&page.number(referred)])) } }
         @if !kept.is_empty() {
             @let title = page.tf("import.kept", &[&page.number(kept.len() as u64)]);
             h2 { (title) }

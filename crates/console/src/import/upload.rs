@@ -5,8 +5,8 @@ use std::path::Path;
 use axum::body::Bytes;
 use banyan_domain::values::FaultReason;
 use banyan_import::forms::{Column, Format, List, OpenFault, Reader, Rivals, Row, Settings};
-use banyan_import::household_batches;
 use banyan_import::table::Options;
+use banyan_import::{extends_batch, household_batches};
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
 
@@ -184,6 +184,8 @@ impl Source {
             hash: blake3::hash(&self.file).into(),
             ..Upload::default()
         };
+        let may_extend = update.is_none() && matches!(self.input.get("step"), "check" | "import");
+        let mut is_kept = false;
         while let Some(row) = list.next(&mut reader) {
             self.check(stop)?;
             let row = row.map_err(|error| {
@@ -197,7 +199,16 @@ impl Source {
             if upload.total > ROWS_MAX {
                 return Err(self.language.t("import.too_large").to_owned());
             }
-            if wanted.get(upload.rows.len()) == Some(&(upload.total as usize - 1)) {
+            let kept = upload.rows.len();
+            is_kept = match wanted.get(kept) {
+                Some(at) => *at == upload.total as usize - 1,
+                None => {
+                    may_extend
+                        && is_kept
+                        && extends_batch(row.content.as_ref().ok(), kept - wanted.len())
+                }
+            };
+            if is_kept {
                 let cells = reader.cells_at(row.line).unwrap_or_default();
                 upload.names.push(written_name(&upload.header, &cells));
                 upload.rows.push(row);

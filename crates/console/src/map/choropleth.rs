@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use banyan_domain::ProvinceCode;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::boundaries::{BUILT_IN, Boundaries, project};
 use super::page::Selection;
@@ -52,7 +52,7 @@ impl<'a> Map<'a> {
     }
 
     /// The links are not tab stops, because the table below repeats each of them.
-    pub(super) fn shaded(&self, page: &Page, selection: &Selection) -> Markup {
+    pub(super) fn shaded(&self, page: &Page, selection: &Selection) -> Html {
         let Selection {
             statistics,
             indicator,
@@ -100,7 +100,7 @@ impl<'a> Map<'a> {
         }
     }
 
-    pub(super) fn locator(&self, page: &Page, province: &str, name: &str) -> Markup {
+    pub(super) fn locator(&self, page: &Page, province: &str, name: &str) -> Html {
         let shapes = html! {
             @for code in self.provinces.keys() {
                 path class=[(code == province).then_some("shade-3")] d=(self.path(code)) {}
@@ -118,11 +118,11 @@ impl<'a> Map<'a> {
             .path(self.provinces.get(province).map_or(&[], Vec::as_slice))
     }
 
-    fn source(&self, page: &Page) -> Markup {
+    fn source(&self, page: &Page) -> Html {
         html! { @if self.configured.is_none() { p.muted.map-note { (page.t("map.source")) } } }
     }
 
-    fn svg(&self, role: &str, label: &str, shapes: &Markup) -> Markup {
+    fn svg(&self, role: &str, label: &str, shapes: &Html) -> Html {
         let ([mut left, mut top], [mut right, mut bottom]) =
             (project(102.0, 23.4), project(115.0, 8.5));
         for [x, y] in self.boundaries().points() {

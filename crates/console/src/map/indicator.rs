@@ -80,17 +80,3 @@ pub(super) fn count(page: &Page, statistics: &Statistics, count: Option<u64>) ->
         None => format!("<{}", statistics.rounded_to.unwrap_or_default()),
     }
 }
-
-/// Drops the ratios that rounding of their divisor could change by more than a twentieth.
-pub(super) fn drop_coarse_ratios(statistics: &mut Statistics) {
-    let least = u64::from(statistics.rounded_to.unwrap_or(0)) * 20;
-    for it in statistics.parts.iter_mut().chain([&mut statistics.total]) {
-        for (ratio, whole) in [
-            (&mut it.sex_ratio, it.female),
-            (&mut it.card_coverage, it.card_age),
-            (&mut it.incomplete_share, it.population),
-        ] {
-            *ratio = ratio.filter(|_| whole >= Some(least));
-        }
-    }
-}

@@ -11,10 +11,10 @@ use banyan_domain::values::Fault;
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::json::statistics::{Figures, Statistics};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::choropleth::Map;
-use super::indicator::{INDICATORS, Indicator, drop_coarse_ratios};
+use super::indicator::{INDICATORS, Indicator};
 use super::{Boundaries, PATH, pyramid};
 use crate::{Failure, Input, Page, Reply, ui};
 
@@ -52,7 +52,7 @@ pub(super) async fn show(
         name => INDICATORS.iter().find(|it| it.name() == name),
     };
     let mut statistics = Statistics::of(&response);
-    drop_coarse_ratios(&mut statistics);
+    statistics.drop_coarse_ratios();
     let is_past = statistics.year < response.current_year;
     let shown = Vec::from_iter(INDICATORS.iter().filter(|it| !is_past || it.is_yearly()));
     let indicator = indicator.ok_or(Failure::NotFound)?;
@@ -164,7 +164,7 @@ async fn fetch(page: &Page, input: &Input) -> Result<v1::GetStatisticsResponse, 
 }
 
 /// The unit's births, deaths and moves in recent years.
-async fn trend(page: &Page, selection: &Selection, last: u32) -> Result<Markup, ErrorDetail> {
+async fn trend(page: &Page, selection: &Selection, last: u32) -> Result<Html, ErrorDetail> {
     let mut years = Vec::new();
     for year in (u32::from(FIRST_YEAR)..=last).rev().take(TREND_YEARS) {
         let unit = selection.statistics.total.unit.clone();
@@ -198,7 +198,7 @@ async fn trend(page: &Page, selection: &Selection, last: u32) -> Result<Markup, 
     )
 }
 
-fn controls(page: &Page, selection: &Selection, current_year: u32) -> Markup {
+fn controls(page: &Page, selection: &Selection, current_year: u32) -> Html {
     let (Statistics { total, year, .. }, shown) =
         (&selection.statistics, selection.indicator.name());
     html! {
@@ -217,7 +217,7 @@ fn controls(page: &Page, selection: &Selection, current_year: u32) -> Markup {
     }
 }
 
-fn heading(page: &Page, statistics: &Statistics, title: &str, table: &str) -> Markup {
+fn heading(page: &Page, statistics: &Statistics, title: &str, table: &str) -> Html {
     html! {
         .map-heading {
             h2 { (title) }
@@ -228,7 +228,7 @@ fn heading(page: &Page, statistics: &Statistics, title: &str, table: &str) -> Ma
     }
 }
 
-fn units(page: &Page, selection: &Selection) -> Markup {
+fn units(page: &Page, selection: &Selection) -> Html {
     let statistics = &selection.statistics;
     let heads = Vec::from_iter(
         ["map.unit"]
@@ -276,7 +276,7 @@ fn units(page: &Page, selection: &Selection) -> Markup {
     }
 }
 
-fn flows(page: &Page, statistics: &Statistics) -> Markup {
+fn flows(page: &Page, statistics: &Statistics) -> Html {
     let title = page.tf("map.in_year", &[&page.t("map.flows"), &statistics.year]);
     let heads = ["map.origin", "map.destination", "map.moves"].map(|key| page.t(key));
     let rows = html! {

@@ -1,12 +1,12 @@
 //! The age pyramid: a table with bars, so that a screen reader gets the same figures.
 
 use banyan_wire::json::statistics::Statistics;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::indicator::count;
 use crate::Page;
 
-pub(super) fn render(page: &Page, statistics: &Statistics) -> Markup {
+pub(super) fn render(page: &Page, statistics: &Statistics) -> Html {
     let counts = statistics.ages.iter().flat_map(|it| [it.male, it.female]);
     let widest = counts.flatten().fold(1, u64::max);
     let bar = |value: Option<u64>| {

@@ -6,7 +6,7 @@ use axum::response::IntoResponse as _;
 use banyan_document::{SLIP, tracking_number};
 use banyan_domain::CommandName;
 use banyan_wire::v1::{self, OutboxState as State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, heading, path, read, review};
 use crate::counter::{OFFICES, newborn, queued};
@@ -68,13 +68,13 @@ pub(super) async fn show(page: Page, Path(tracking): Path<String>, input: Input)
     Ok((status, page.render_bare(title, body)).into_response())
 }
 
-fn slip_button(page: &Page, item: &v1::OutboxItem) -> Markup {
+fn slip_button(page: &Page, item: &v1::OutboxItem) -> Html {
     html! {
         a.button.secondary[item.state() != State::Waiting] href={ (path(&item.tracking)) "/slip" } data-document=(SLIP.name) { (page.t("outbox.print")) }
     }
 }
 
-fn handling(page: &Page, item: &v1::OutboxItem) -> Markup {
+fn handling(page: &Page, item: &v1::OutboxItem) -> Html {
     let settled = (item.settled_ms > 0).then(|| ui::time(item.settled_ms));
     let rows = [
         ("outbox.intake", ui::time(item.intake_ms)),
@@ -88,7 +88,7 @@ fn handling(page: &Page, item: &v1::OutboxItem) -> Markup {
     person::recorded(rows.map(|(key, value)| (page.t(key), value)).into())
 }
 
-async fn outcome(page: &Page, item: &v1::OutboxItem) -> Markup {
+async fn outcome(page: &Page, item: &v1::OutboxItem) -> Html {
     let outcome = item.outcome.clone().unwrap_or_default();
     let accepted = accepted(outcome).unwrap_or_default();
     // The PIN is the current one, so it also finds the record after a merge.

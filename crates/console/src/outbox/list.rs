@@ -1,7 +1,7 @@
 //! The items in each state, and the look-up by tracking number.
 
 use banyan_wire::v1::{self, OutboxState as State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{PATH, find, path};
 use crate::form::Field;
@@ -44,7 +44,7 @@ const fn count(status: &v1::OutboxStatus, state: State) -> Option<u64> {
 }
 
 /// Says that the office's outbox is on a node that this one cannot ask.
-pub(crate) fn away_notice(page: &Page) -> Option<Markup> {
+pub(crate) fn away_notice(page: &Page) -> Option<Html> {
     let nodes = page.service().other_outboxes(page.actor());
     let text = page.tf(
         "outbox.away",
@@ -111,7 +111,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     Ok(page.render(page.t("outbox.title"), body))
 }
 
-fn row(page: &Page, item: &v1::OutboxItem) -> Markup {
+fn row(page: &Page, item: &v1::OutboxItem) -> Html {
     let result = match item.outcome.as_ref().and_then(|it| it.result.as_ref()) {
         _ if item.state() == State::Withdrawn => &item.note,
         Some(v1::outcome::Result::Accepted(it)) if item.state() == State::Accepted => &it.pin,

@@ -2,7 +2,7 @@
 
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, OutboxReason as Reason, OutboxState as State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::path;
 use crate::counter::queued;
@@ -10,7 +10,7 @@ use crate::form::Field;
 use crate::page::accepted;
 use crate::{Input, Page, effects, failure, ui};
 
-pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Markup {
+pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Html {
     let (reason, mut problems) = (item.reason(), Vec::new());
     let detail = match reason {
         _ if !matches!(item.state(), State::Waiting | State::NeedsReview) => return html! {},
@@ -44,7 +44,7 @@ pub(super) async fn cause(page: &Page, item: &v1::OutboxItem) -> Markup {
     }
 }
 
-pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Markup {
+pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Html {
     // Document numbers are unique only within an office.
     let office = html! {
         @if item.office != page.office() { p.notice.warn { (page.tf("outbox.other_office", &[&item.office, &page.office()])) } }

@@ -7,7 +7,7 @@ use banyan_domain::{Actor, CalendarDate, Timestamp};
 use banyan_service::access::NAMED_AS_RELATIVE;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, AccessEntry};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::CITIZENS;
 use crate::audit::reads::unreported;
@@ -26,10 +26,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
         purpose: page.purpose(),
         ..Default::default()
     };
-    let mut listed = page.call(request).await?;
-    listed
-        .records
-        .retain(|it| it.principal != page.actor().principal.as_str());
+    let listed = page.call(request).await?;
     // The links of the own record name a parent who has looked.
     let mut own = Box::<v1::PersonVersion>::default();
     if let Some(id) = page.actor().citizen()
@@ -72,7 +69,7 @@ fn parent(page: &Page, own: &v1::PersonVersion, principal: &str) -> String {
 }
 
 /// Names the fields that an agency has received, or has had compared.
-fn fields<'a>(page: &Page, label: &'static str, names: impl Iterator<Item = &'a String>) -> Markup {
+fn fields<'a>(page: &Page, label: &'static str, names: impl Iterator<Item = &'a String>) -> Html {
     let names: BTreeSet<_> = names
         .filter_map(|it| words::data(page.language, it))
         .collect();
@@ -81,7 +78,7 @@ fn fields<'a>(page: &Page, label: &'static str, names: impl Iterator<Item = &'a 
     }
 }
 
-fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Markup {
+fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Html {
     let last = &reads[0];
     if last.operation == NAMED_AS_RELATIVE {
         let day = date_to_wire(CalendarDate::in_viet_nam(Timestamp(last.time_ms)));

@@ -4,7 +4,7 @@ use axum::extract::Path;
 use banyan_domain::AreaCode;
 use banyan_service::units::office_name;
 use banyan_wire::v1::{self, CardState, CardStep, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::OFFICE;
 use super::record::own_pin;
@@ -35,7 +35,7 @@ pub(super) async fn read(page: &Page, pin: String) -> Result<Vec<v1::Card>, Erro
 }
 
 /// Where, when and how to collect the card of an open application.
-pub(super) fn collection(page: &Page, card: &v1::Card) -> Markup {
+pub(super) fn collection(page: &Page, card: &v1::Card) -> Html {
     let office = office(page, card);
     let has_prints = card.needs_holder_check;
     let has_old = card.replaces != 0 && card.ground() < v1::CardGround::Lost;
@@ -50,16 +50,44 @@ pub(super) fn collection(page: &Page, card: &v1::Card) -> Markup {
                     @if has_old { li { (page.t("collect.old_card")) } }
                 }
             }
-        } @else if matches!(card.state(), CardState::Received | CardState::Returned) {
+        } @else if card.state() == CardState::Received {
             p.notice.warn.narrow { (page.tf("collect.incomplete", &[&office])) }
+        } @else if matches!(card.state(), CardState::Returned | CardState::Rejected) {
+            (objection(page, card, &office))
         } @else if file::stages_done(card).is_some() {
             p.notice.narrow { (page.tf("collect.later", &[&office])) }
         }
     }
 }
 
+/// Why the application was returned or rejected, and what to do.
+fn objection(page: &Page, card: &v1::Card, office: &str) -> Html {
+    let is_rejected = card.state() == CardState::Rejected;
+    let heading = if is_rejected {
+        "collect.rejected"
+    } else {
+        "collect.returned"
+    };
+    html! {
+        .notice.warn.narrow role="status" {
+            h2 { (page.tf(heading, &[&card.card])) }
+            @if card.objection != 0 { p { (page.t(card.objection().as_str_name())) "." } }
+            p {
+                (page.tf(&advice(card.objection()), &[&office]))
+                @if is_rejected { " " (page.t("collect.apply_again")) }
+            }
+        }
+    }
+}
+
+fn advice(objection: v1::CardObjection) -> String {
+    format!("objection_advice.{}", objection.as_str_name())
+}
+
 pub(super) fn is_ready(card: &v1::Card) -> bool {
     card.state() == CardState::Produced
+        && !card.on_hold
+        && !card.signer_revoked
         && !matches!(
             card.screening(),
             v1::Screening::Waiting | v1::Screening::Review
@@ -75,8 +103,17 @@ fn office(page: &Page, card: &v1::Card) -> String {
 pub(super) async fn show(page: Page) -> Reply {
     let pin = own_pin(&page).await?;
     let cards = read(&page, pin).await?;
+    // A later application has answered an earlier rejection.
+    let latest = cards
+        .iter()
+        .filter(|it| !it.imported)
+        .map(|it| it.card)
+        .max();
+    let current = cards
+        .iter()
+        .filter(|it| it.state() != CardState::Rejected || Some(it.card) == latest);
     let body = html! {
-        @for card in &cards { (collection(&page, card)) }
+        @for card in current { (collection(&page, card)) }
         @match cards.first().map(v1::Card::state) {
             None => p.empty.narrow { (page.t("portal.no_card")) },
             Some(CardState::Lost) => p.notice.warn.narrow role="status" { (page.t("portal.after_loss")) },
@@ -114,4 +151,32 @@ pub(super) async fn report_lost(page: Page, Path(card): Path<u64>, input: Input)
     form.run(&page, &input, steps::command(OFFICE, "", step))
         .await?;
     Ok(ui::redirect("/console/me/card"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::i18n::Language;
+
+    #[test]
+    fn every_objection_has_words_and_advice() {
+        for objection in (0..).map_while(|code| v1::CardObjection::try_from(code).ok()) {
+            let has = |key: &str| Language::Vietnamese.find(key).is_some();
+            assert!(has(&advice(objection)));
+            assert!(objection == v1::CardObjection::Unspecified || has(objection.as_str_name()));
+        }
+    }
+
+    #[test]
+    fn a_card_that_cannot_be_delivered_is_not_ready() {
+        for (on_hold, signer_revoked) in [(false, false), (true, false), (false, true)] {
+            let card = v1::Card {
+                state: CardState::Produced.into(),
+                on_hold,
+                signer_revoked,
+                ..Default::default()
+            };
+            assert_eq!(is_ready(&card), !on_hold && !signer_revoked);
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use banyan_wire::v1;
 use banyan_wire::v1::command::Kind;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::record::own_pin;
 use super::{CITIZENS, OFFICE};
@@ -51,7 +51,7 @@ pub(super) async fn request(page: Page, input: Input) -> Reply {
     Ok(ui::redirect("/console/me/corrections"))
 }
 
-fn summary(page: &Page, correction: &v1::Correction) -> Markup {
+fn summary(page: &Page, correction: &v1::Correction) -> Html {
     let (tone, state) = match (correction.resolved_ms, correction.upheld) {
         (0, _) => ("warn", "portal.waiting"),
         (_, true) => ("good", "portal.upheld"),

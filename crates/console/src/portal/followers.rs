@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::extract::Path;
 use banyan_wire::v1::{self, FollowerAction};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::CITIZENS;
 use crate::audit::words::data;
@@ -61,7 +61,7 @@ pub(super) async fn show(page: Page) -> Reply {
     Ok(page.render(page.t("portal.followers"), body))
 }
 
-fn summary(page: &Page, it: &v1::Follower) -> Markup {
+fn summary(page: &Page, it: &v1::Follower) -> Html {
     let kinds = it
         .kinds
         .iter()

@@ -13,8 +13,8 @@ use crate::{Failure, Input, Page, Reply, ui};
 const KEPT_MS: i64 = 3_600_000;
 const OF_OWNER_MAX: usize = 50;
 const OF_NODE_MAX: usize = 10_000;
-/// Room for the QR code of a card.
-const TEXT_BYTES_MAX: usize = 2_048;
+/// Room for the QR code of a document, which is longer than that of a card.
+const TEXT_BYTES_MAX: usize = banyan_document::TEXT_BYTES_MAX;
 
 struct Search {
     owner: String,
@@ -86,8 +86,8 @@ pub(crate) fn remember(page: &Page, path: &str, text: &str) -> Reply {
 /// Receives the search box of any queue.
 pub(crate) async fn search(page: Page, input: Input) -> Reply {
     let text = input.get("query");
-    // A scanned card gets its verdict, whichever box had the focus.
-    let is_scan = banyan_card::scan::parse(text).is_ok();
+    // A scanned card or document gets its verdict, whichever box had the focus.
+    let is_scan = banyan_card::scan::parse(text).is_ok() || crate::documents::is_code(text);
     remember(
         &page,
         if is_scan {

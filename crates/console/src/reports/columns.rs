@@ -6,7 +6,7 @@ use banyan_reports::{
     Households, STAY_COLUMNS, Seat, StayColumn, UnitNames, host_text, stay_recorded_on,
 };
 use banyan_wire::v1::{self, Relation};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::frame::measure;
 use crate::{Page, person, ui};
@@ -196,7 +196,7 @@ pub(super) fn heads(columns: &[Column]) -> Vec<&'static str> {
 }
 
 /// Numbers the rows from `seen + 1`.
-pub(super) fn table(page: &Page, columns: &[Column], rows: &[(Seat, Row)], seen: usize) -> Markup {
+pub(super) fn table(page: &Page, columns: &[Column], rows: &[(Seat, Row)], seen: usize) -> Html {
     let keys = heads(columns);
     let link = |key: &str, row: &Row| match key {
         "field.name" => row.record.map(ui::person_path),
@@ -223,7 +223,7 @@ pub(super) fn table(page: &Page, columns: &[Column], rows: &[(Seat, Row)], seen:
 }
 
 /// The host ward may not open a guest's record, so the forms get the number instead.
-fn stay_actions(page: &Page, row: &Row) -> Markup {
+fn stay_actions(page: &Page, row: &Row) -> Html {
     html! {
         form.stay-actions.no-print method="post" {
             @if let Some(stay) = row.visit { (ui::hidden("stay", &stay.to_string())) } @else { (ui::hidden("pin", &row.cells[1])) }

@@ -3,7 +3,7 @@
 use banyan_reports::duplicates::{self, Level, Pair, Records, Status, learn_wards};
 use banyan_service::pipeline::long_work::Size;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::frame::{self, REPORTS};
 use super::scan::Scan;
@@ -169,7 +169,7 @@ fn cells(page: &Page, records: &Records, pair: &Pair) -> Vec<String> {
     cells
 }
 
-fn row(page: &Page, records: &Records, pair: &Pair) -> Markup {
+fn row(page: &Page, records: &Records, pair: &Pair) -> Html {
     let (cells, both) = (cells(page, records, pair), records.identities(pair.records));
     html! {
         tr {

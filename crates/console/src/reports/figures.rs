@@ -2,7 +2,7 @@
 
 use banyan_domain::statistics::FIRST_YEAR;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::frame::{self, REPORTS};
 use crate::filter::{self, Filter, Output};
@@ -161,7 +161,7 @@ pub(super) async fn quality(page: Page, mut input: Input) -> Reply {
 }
 
 /// The quality counts of each subunit, linked to their lists.
-pub(super) fn by_unit(page: &Page, counts: &[v1::UnitQuality]) -> Markup {
+pub(super) fn by_unit(page: &Page, counts: &[v1::UnitQuality]) -> Html {
     let lists = ["residents", "incomplete", "findings", "duplicates"];
     table(
         page,
@@ -238,7 +238,7 @@ fn cells(lines: Vec<Line>) -> Vec<Vec<String>> {
 }
 
 /// Links each subunit to `path`, and each count to the list of its column.
-fn table(page: &Page, heads: &[&str], lines: &[Line], path: &str, lists: &[&str]) -> Markup {
+fn table(page: &Page, heads: &[&str], lines: &[Line], path: &str, lists: &[&str]) -> Html {
     let heads = Vec::from_iter(heads[1..].iter().map(|key| page.t(key)));
     let number = |count: i64| html! { @if count < 0 { "−" } (page.number(count.unsigned_abs())) };
     let rows = html! {

@@ -4,7 +4,7 @@ use std::iter::successors;
 
 use banyan_domain::AreaCode;
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::Field;
 use crate::{Failure, Input, Page, ui};
@@ -61,7 +61,7 @@ pub(super) fn tabs<'a>(
     input: &Input,
     label: &str,
     tabs: impl IntoIterator<Item = (&'a str, impl AsRef<str>)>,
-) -> Markup {
+) -> Html {
     html! {
         nav.tabs aria-label=(page.t(label)) {
             @for (key, path) in tabs {
@@ -81,7 +81,7 @@ pub(super) fn unit_title(page: &Page, unit: &str) -> String {
 }
 
 /// Names the unit, the subject, the officer and the time.
-pub(super) fn heading(page: &Page, unit: &str, subject: &str, printable: bool) -> Markup {
+pub(super) fn heading(page: &Page, unit: &str, subject: &str, printable: bool) -> Html {
     html! {
         .report-heading {
             div {

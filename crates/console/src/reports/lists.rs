@@ -15,6 +15,7 @@ use super::columns::{
 };
 use super::scan::Scan;
 use super::{figures, frame};
+use crate::counter::OFFICES;
 use crate::download::{self, unwritable};
 use crate::filter::{self, Filter, Output};
 use crate::form::Field;
@@ -109,7 +110,11 @@ pub(super) async fn show(page: Page, Path(name): Path<String>, mut input: Input)
         _ => vec![unit],
     };
     let result = match list.0 {
-        "import" if !input.checked("import") => Ok(Output::Shown(html! {})),
+        "import" if !input.checked("import") => Ok(Output::Shown(html! {
+            @if page.require(OFFICES).is_ok() {
+                p.notice { a href="/console/import/list" { (page.t("report.choose_import")) } }
+            }
+        })),
         name if !["due", "import"].contains(&name)
             && !input.checked("unit")
             && !input.checked("province") =>

@@ -1,11 +1,11 @@
 //! An officer's first page: search, the commonest jobs, what waits and what they entered last.
 
 use banyan_wire::v1::{self, WorkQueue};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{CARDS, RECENT_HEADS, RECORDS, Tab, Work, path, recent};
 use crate::counter::{OFFICES, jobs, search, tasks};
-use crate::{Page, Reply, drafts, outbox, ui};
+use crate::{Page, Reply, drafts, import, outbox, ui};
 
 const RECENT_SHOWN: usize = 5;
 
@@ -35,12 +35,13 @@ pub(super) async fn show(page: Page) -> Reply {
     Ok(page.render_bare(page.t("start.title"), body))
 }
 
-async fn queues(page: &Page, work: &Work) -> Markup {
+async fn queues(page: &Page, work: &Work) -> Html {
     let (moves, quality) = (tasks::moves(page).await, quality(page).await);
+    let referrals = Vec::from_iter(Box::pin(import::referrals_tab(page)).await);
     let groups = [
         (
             "start.records",
-            [work.tabs(page, RECORDS), quality].concat(),
+            [work.tabs(page, RECORDS), referrals, quality].concat(),
         ),
         ("start.moves", moves),
         ("cards.title", work.tabs(page, CARDS)),
@@ -54,12 +55,12 @@ async fn queues(page: &Page, work: &Work) -> Markup {
         }
     });
     html! {
-        @if waiting.0.is_empty() { p.muted { (page.t("start.nothing")) } } @else { .grid.today { (waiting) } }
-        @if !empty.0.is_empty() { details { summary { (page.t("start.empty_queues")) } .grid.today { (empty) } } }
+        @if ui::is_empty(&waiting) { p.muted { (page.t("start.nothing")) } } @else { .grid.today { (waiting) } }
+        @if !ui::is_empty(&empty) { details { summary { (page.t("start.empty_queues")) } .grid.today { (empty) } } }
     }
 }
 
-fn entries(page: &Page, work: &Work) -> Markup {
+fn entries(page: &Page, work: &Work) -> Html {
     let rows =
         html! { @for (subject, item) in work.items() { tr { (recent(page, subject, item)) } } };
     html! {
@@ -75,7 +76,7 @@ fn entries(page: &Page, work: &Work) -> Markup {
     }
 }
 
-fn counts(page: &Page, title: &str, tabs: Vec<Tab>) -> Markup {
+fn counts(page: &Page, title: &str, tabs: Vec<Tab>) -> Html {
     html! {
         section.card {
             h2 { (page.t(title)) }

@@ -1,31 +1,14 @@
 // The centre's administration pages, and an agency's subscriptions.
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
-import { createServer } from "node:http";
 import { join } from "node:path";
-import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import {
   fill, follow, inspect, inspectBoth, inspectPhone, save, shows, showsSoon, startCluster,
 } from "./harness.mjs";
-
-/** Restarts the node with webhooks to a receiver that takes topics' messages and rejects events. */
-async function startReceiver(t, cluster) {
-  const server = createServer(async (request, response) => {
-    server.emit(request.url, await json(request));
-    response.writeHead(request.url === "/topic" ? 200 : 422).end();
-  }).listen(0, "127.0.0.1");
-  t.after(() => server.close());
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${server.address().port}`;
-  const key = join(cluster.scratch, "webhooks.key");
-  await writeFile(key, randomBytes(32).toString("hex"), { mode: 0o600 });
-  await cluster.configure(`[webhooks]\nallow = ["${url}/"]\nkey_file = "${key}"`);
-  return { server, url };
-}
+import { startReceiver } from "./receiver.mjs";
 
 test("administration", async (t) => {
   const cluster = await startCluster(t, { reformed: false });
@@ -52,6 +35,18 @@ test("administration", async (t) => {
     await writeFile(join(cluster.scratch, `${rows.length}.csv`), lines.join("\n"));
     await cluster.banyan("--as", "centre@central", "import", `${rows.length}.csv`, ...flags);
   };
+
+  await t.test("a feed's area and limit need an event", async () => {
+    await open("purposes");
+    await follow(centre, "Add a purpose");
+    await fill(centre, {
+      "entry.purpose.feed.area.province": "Nghệ An",
+      "entry.purpose.feed.daily_limit": "500",
+    });
+    await follow(centre, "Continue");
+    await shows(centre, /Only residents of: This applies only to events/);
+    await shows(centre, /Events a day: This applies only to events/);
+  });
 
   await t.test("purposes, organisations and officers", async () => {
     await open("purposes");
@@ -96,6 +91,7 @@ test("administration", async (t) => {
     await look("officers", second);
     await follow(second, "an@audit");
     await decide("Approve the account", {}, second);
+    assert.match(await second.locator(".timeline li").first().innerText(), /Awaiting approval → Active/);
     await decide("Edit details", { "entry.officer.subject": "an-2" }, second);
     await decide("Discard the proposal", {}, second);
     await shows(second, /Sign-in identity\s+an-1\s+Status\s+Active/);
@@ -147,6 +143,15 @@ test("administration", async (t) => {
     assert.equal((await agency.goto("/console/admin/officers")).status(), 403);
   });
 
+  await t.test("the log names the added account, and offers accounts and organisations", async () => {
+    await centre.goto("/console/audit");
+    assert.equal(await centre.locator('#principal-list [value="lan@ward"]').count(), 1);
+    await fill(centre, { organisation: "Cục Thuế (cuc-thue)" });
+    await centre.goto("/console/audit/changes");
+    await shows(centre, /Added: account lan@ward/);
+    await look("audit-changes");
+  });
+
   await t.test("card settings", async () => {
     await open("cards");
     await decide("Set a target", { "targets[0].province": "Nghệ An", "targets[0].cards": "1.500" });
@@ -163,6 +168,10 @@ test("administration", async (t) => {
     const rows = ["B;Lê Chưa Rõ;01/01/1980;unknown;01", ...Array.from({ length: 510 }, row)];
     await importRows(rows, "--pin-later");
     await open("pins");
+    await fill(centre, paper);
+    await follow(centre, "Continue");
+    await shows(centre, /Waiting records checked: \d+\. Of these, [1-9]\d* would get a number/);
+    await follow(centre, "Change answers");
     do await save(centre, paper);
     while (await centre.getByText("More people are waiting").count());
     await shows(centre, /assigned: 510\. .*attention: 1\./);
@@ -181,6 +190,12 @@ test("administration", async (t) => {
     assert.equal(await centre.locator(".unit-list li").count(), 34);
     await open("units/reform?plan=2025-07&since=01/07/2025");
     await shows(centre, /Decisions: 34\. Already saved: 34/);
+
+    await open("units/rename?unit=00004");
+    await fill(centre, { "units[0].name": "Phường Ngọc Hà", since: "01/08/2025", ...paper });
+    await follow(centre, "Continue");
+    await shows(centre, /same name.*\(00008\)[^]*these units: \d[^]*Phường Ba Đình, Hà Nội \(00004\)/);
+    await look("reform-review");
 
     await unit("00004", "Rename", { "units[0].name": "Phường Mẫu" });
     await unit("00004", "Split off a new unit", { "units[0].name": "Xã Thử", "units[0].unit": "99001" });

@@ -8,6 +8,8 @@ import { fileURLToPath } from "node:url";
 import {
   fill, follow, inspect, inspectBoth, save, shows, showsSoon, startCluster, visit,
 } from "./harness.mjs";
+import { decideFindings } from "./reviews/cards.mjs";
+import { Driver } from "./reviews/driver.mjs";
 
 /** The right index finger of subject 1. */
 const WSQ = fileURLToPath(new URL("../../../fingerprint/tests/synthetic.wsq", import.meta.url));
@@ -35,6 +37,13 @@ test("one person, one card", async (t) => {
   const stranger = await scan("stranger", 2, 1);
   const office = await cluster.open("registrar@central");
   const centre = await cluster.open("centre@central");
+  const driver = new Driver(cluster);
+  /** Saves the open form through the driver of the reviews, and shows the file. */
+  const decide = async (step, card, reason) => {
+    assert.ok(centre.url().includes(`/cards/${card}/steps/${step}`));
+    await driver.check(decideFindings(step, card, reason));
+    await centre.goto(`/console/cards/${card}`);
+  };
   const deliver = async (files, values = {}) => {
     await office.goto("/console/cards/1/delivery");
     await fill(office, { serial: "101", ...values });
@@ -67,6 +76,9 @@ test("one person, one card", async (t) => {
     await inspect(office, "delivery-error");
     await deliver([]);
     await shows(office, /fingers or a reason/);
+    await deliver(second, { serial: "102" });
+    await shows(office, /serial is not the current one[^]*Compare serial 102/);
+    assert.doesNotMatch(await office.innerText("[role=alert]"), /Choose the prints again/);
     await deliver(stranger);
     await shows(office, /Do not hand over the card/);
     await inspect(office, "delivery-refused");
@@ -83,11 +95,11 @@ test("one person, one card", async (t) => {
     await shows(centre, /Tay bị <b>bỏng<\/b>[^]*all 2 open findings/);
     await inspect(centre, "review-holder");
     await follow(centre, "Confirm the findings");
-    await save(centre, { reason: "Người khác đến nhận" });
+    await decide("confirm", 1, "Người khác đến nhận");
     await deliver([], { reason: "Máy quét hỏng" });
     await centre.goto("/console/cards/1/review");
     await follow(centre, "Clear the findings");
-    await save(centre, { reason: "Đã đối chiếu hộ chiếu" });
+    await decide("clear", 1, "Đã đối chiếu hộ chiếu");
     await follow(centre, "Deliver the card");
     assert.equal(await centre.locator("[type=file]").count(), 0);
     await deliver(second);
@@ -128,7 +140,7 @@ test("one person, one card", async (t) => {
     await centre.goto("/console/cards/3");
     await follow(centre, "Open the review");
     await follow(centre, "Resolve the findings");
-    await save(centre, { reason: "Người khác mạo danh" });
+    await decide("resolve", 2, "Người khác mạo danh");
     await shows(centre, /Findings resolved\s+Người khác mạo danh/);
     await office.goto("/console/cards/3");
     assert.doesNotMatch(await office.innerText("main"), /Stopped/);
@@ -157,7 +169,8 @@ test("one person, one card", async (t) => {
 
     const citizen = await cluster.open("citizen-1");
     await follow(citizen, "Who looked");
-    await showsSoon(citizen, /fingerprint search\s+Case 117\/2026/);
+    await showsSoon(citizen, /fingerprint search\s+Released: .*\s+Checked: .*\s+Case 117\/2026/);
+    await shows(citizen, /came to collect your card/);
     await inspectBoth(citizen, "portal-search");
     const auditor = await cluster.open("auditor@central");
     await auditor.fill("#principal", "agency@central");

@@ -33,12 +33,12 @@ test("a card and its holder", async (t) => {
   const citizen = await cluster.open("citizen-1", { viewport: { width: 375, height: 700 } });
 
   /** Types a code of the first card as a scanner does, and returns the verdict. */
-  const scanCard = async (page, file) => {
+  const scanCard = async (page, file, alter = (text) => text) => {
     const folder = (await readdir(join(cluster.scratch, "packages"))).find(Number);
     const text = await readFile(join(cluster.scratch, "packages", folder, file), "utf8");
     await follow(page, "Today");
     await page.focus("#query");
-    await Promise.all([page.waitForEvent("load"), page.keyboard.type(`${text.trim()}\n`)]);
+    await Promise.all([page.waitForEvent("load"), page.keyboard.type(`${alter(text.trim())}\n`)]);
     return page.innerText(".verdict");
   };
 
@@ -77,6 +77,14 @@ test("a card and its holder", async (t) => {
     await office.press("#crop", "Home");
     assert.equal(await office.$eval(".cropper canvas", (it) => it.style.objectPosition), "0% 0%");
     await inspect(office, "card-capture-crop");
+    assert.equal(await office.locator("option", { hasText: "too young" }).count(), 0);
+    // A form that was opened before the sixth birthday still has the choice.
+    await office.$eval("[name='left-ring.missing']", (list) => list.add(new Option("Stale", "4")));
+    await fill(office, { "left-ring.missing": "Stale" });
+    await follow(office, "Save images");
+    await shows(office, /nobody is too young/);
+    assert.doesNotMatch(await office.innerText("main"), /Current state/);
+    assert.equal(await office.locator(".slot .tag.good").count(), 13);
     await fill(office, { "left-ring.missing": "No print: injured" });
     const sendFirst = async (form) =>
       (await fetch(form.action, { method: "POST", body: new FormData(form) })).redirected;
@@ -85,6 +93,21 @@ test("a card and its holder", async (t) => {
     await shows(office, /Sẹo chấm/);
     const history = await office.locator(".timeline h3").allInnerTexts();
     assert.deepEqual(history, ["Images captured", "Received"]);
+  });
+
+  await t.test("a file that is returned for its portrait keeps its prints", async () => {
+    await decide(`card return ${pin} --reason blurred --objection portrait`);
+    await follow(citizen, "My card");
+    await showsSoon(citizen, /returned for correction\s+The portrait is not usable[^]*new photo/);
+    assert.doesNotMatch(await citizen.innerText("main"), /blurred/);
+    await inspectBoth(citizen, "portal-card-returned");
+    await office.goto("/console/cards/1/capture");
+    assert.equal(await office.locator(".slot .tag.good").count(), 13);
+    const scans = join(cluster.scratch, "scans");
+    const portrait = (await readdir(scans)).find((it) => it.includes("portrait"));
+    await office.setInputFiles("#portrait", join(scans, portrait));
+    await follow(office, "Save images");
+    await shows(office, /Images captured[^]*blurred/);
   });
 
   await t.test("the card is checked, approved, produced and delivered", async () => {
@@ -96,6 +119,9 @@ test("a card and its holder", async (t) => {
     await visit(office, "Card file 1", "card-file");
     await visit(office, "Check the file", "card-check");
     await follow(office, "Pass the check");
+    await office.goto("/console/cards/1/capture");
+    await shows(office, /return the file first/);
+    assert.equal(await office.locator("[type=file]").count(), 0);
     assert.equal((await office.goto("/console/cards/1/steps/approve")).status(), 403);
     await visit(citizen, "My card", "portal-card-progress");
     assert.equal(await citizen.innerText("[aria-current=step]"), "Approval");
@@ -124,9 +150,13 @@ test("a card and its holder", async (t) => {
     await save(office, { serial: "00000000101" });
     await inspect(office, "card-active");
     assert.equal((await cluster.read("card", "status", pin)).validity, "valid");
-    assert.match(await scanCard(office, "mrz.txt"), /This card is valid/);
+    assert.match(await scanCard(office, "mrz.txt"), /This card is valid\s+The name and date/);
+    for (const [file, from, to] of [["qr.txt", "Số 3", "Số 4"], ["mrz.txt", "<ANH", "<ANN"]]) {
+      const verdict = await scanCard(office, file, (text) => text.replace(from, to));
+      assert.match(verdict, /NOT valid\s+The scanned details differ/);
+    }
     assert.equal(await office.locator("img.face").count(), 0);
-    assert.match(await scanCard(centre, "qr.txt"), /This card is valid/);
+    assert.match(await scanCard(centre, "qr.txt"), /This card is valid\s+.*address match/);
     await centre.$eval("img.face", (image) => image.decode());
     await inspectBoth(centre, "scan-valid");
     await follow(office, "Cards");
@@ -227,5 +257,12 @@ test("a card and its holder", async (t) => {
     await fill(centre, { document: "CC01-2" });
     await follow(centre, "Continue");
     await shows(centre, /two years before its expiry/);
+  });
+
+  await t.test("a replacement card starts with the holder's features", async () => {
+    await decide(`card apply ${pin} --ground lost --document CC01-3`);
+    const { card } = (await cluster.read("card", "get", pin)).cards[0];
+    await office.goto(`/console/cards/${card}/capture`);
+    assert.equal(await office.inputValue("[name=features]"), "Sẹo chấm trên mép trái");
   });
 });

@@ -135,29 +135,19 @@ test("the counter's common jobs", async (t) => {
     assert.equal(await count(), 8);
   });
 
-  await t.test("a household that is refused after the birth is kept as a draft", async () => {
+  await t.test("a birth is not saved into a household that has lost its head since the review", async () => {
     await birth(BRIDE, { name: "Vũ Thị Út", "joins.with": "The father’s", "document.number": "KS-3" });
     await shows(ward, /head: Grandchild/);
     await run(`--as centre@central death register ${ELDER} --date 2026-01-10 --office C06 --document KT-1`);
     await follow(ward, "Confirm and save");
-    await shows(ward, /Nothing was saved/);
-    await follow(ward, "Confirm and save");
-    await ward.reload();
-    await shows(ward, /Birth registration saved[^]*not in the household yet/);
-    await look(ward, "birth-half");
-    const pin = await ward.innerText(".panel strong");
+    await shows(ward, /not in a household of your area that has a head/);
+    assert.equal(await count(), 8);
     await open(ward, HEIR);
     await follow(ward, "New head of household");
     await save(ward, { "members[0].relation": "Wife", consented: true, "document.number": "CT-3" });
-
-    await ward.goto(`/console/counter/join?person=${(await record(pin)).person_id}`);
-    assert.deepEqual([await ward.inputValue("#other_pin"), await ward.inputValue("[name=relation]")], [BRIDE, "4"]);
-    await ward.goto("/console/start");
-    await follow(ward, "Move into a household");
-    assert.equal(await ward.inputValue("#pin"), pin);
-    await save(ward, { relation: "Child" });
-    assert.equal(await count(), 9);
-    assert.ok((await record(pin)).residence);
+    await birth(BRIDE, { name: "Vũ Thị Út", "joins.with": "The father’s", "document.number": "KS-3" });
+    await follow(ward, "Confirm and save");
+    assert.ok((await record(await ward.innerText(".panel strong"))).residence);
   });
 
   await t.test("pickers know former names, and former units are for earlier events", async () => {
@@ -277,4 +267,42 @@ test("a queued birth keeps its household through a restart of the node", async (
   await follow(page, "Confirm and save");
   assert.ok((await record(pin)).residence);
   assert.equal(await count(), 8);
+});
+
+test("a household that is refused after the birth is kept as a draft", async (t) => {
+  const { cluster, run, record } = await start(t, 1);
+  await run("pki issue lan@ward --area 16681 --dir cluster/pki");
+  cluster.env.BANYAN_CONTEXTS = join(cluster.dir, "pki", "contexts.toml");
+  const ward = await cluster.open("lan@ward");
+  await open(ward, BRIDE);
+  await follow(ward, "Birth of this person’s child");
+  const child = { name: "Vũ Thị Út", birth_date: inDays(-3), sex: "Female" };
+  await fill(ward, { ...child, "joins.with": "The father’s", "document.number": "KS-3" });
+  await follow(ward, "Continue");
+
+  // The household reaches its limit of 50 members.
+  const lodgers = Array.from({ length: 47 }, (_, at) => `0400${40 + at}940000`);
+  const rows = lodgers.map(
+    (pin, at) =>
+      `DT-${at};2021-03-04;Hà Văn Trọ;${1940 + at}-01-01;male;${pin};H2;ở nhờ;Vũ Văn Thử;${ELDER};40;16681`,
+  );
+  const heading =
+    "form_number;issued;full_name;birth_date;sex;pin;household_number;household_relation;" +
+    "head_full_name;head_pin;permanent_province;permanent_ward";
+  await writeFile(join(cluster.scratch, "lodgers.csv"), [heading, ...rows].join("\n"));
+  await run("--as centre@central import lodgers.csv --office C06");
+  await follow(ward, "Confirm and save");
+  await ward.reload();
+  await shows(ward, /Birth registration saved[^]*not in the household yet/);
+  await look(ward, "birth-half");
+  const pin = await ward.innerText(".panel strong");
+
+  await run(`--as centre@central death register ${lodgers[0]} --date 2026-01-10 --office C06 --document KT-1`);
+  await ward.goto(`/console/counter/join?person=${(await record(pin)).person_id}`);
+  assert.equal(await ward.inputValue("#other_pin"), BRIDE);
+  await ward.goto("/console/start");
+  await follow(ward, "Move into a household");
+  assert.equal(await ward.inputValue("#pin"), pin);
+  await save(ward, {});
+  assert.ok((await record(pin)).residence);
 });

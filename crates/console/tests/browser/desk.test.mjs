@@ -179,4 +179,17 @@ test("an officer's desk", async (t) => {
     await shows(centre, /Compare the records/);
     await inspect(centre, "queue-duplicates");
   });
+
+  await t.test("a relative who died later is alive on a past date", async () => {
+    await write(`death register ${HUSBAND} --date ${inDays(0)} --document KT-1`);
+    await page.goto("/console/counter");
+    await search(WIFE);
+    assert.match(await page.innerText("#family"), /Deceased/);
+    await follow(page, "On a past date");
+    await fill(page, { on: "01/01/2018" });
+    await follow(page, "Show");
+    const family = await page.innerText("#family");
+    assert.match(family, /Husband\s+Trần Văn Mẫu/);
+    assert.doesNotMatch(family, /Deceased/);
+  });
 });

@@ -120,7 +120,16 @@ test("documents", async (t) => {
     await inspectBoth(office, "verify-office");
     await office.fill("#code", papers.residence.code.slice(0, -9));
     await follow(office, "Verify");
-    await shows(office, /Not valid\s+No complete document code/);
+    await shows(office, /Not checked\s+No complete document code/);
+  });
+
+  await t.test("the search box verifies each document's code", async () => {
+    for (const [kind, { code }] of Object.entries(papers)) {
+      await office.goto("/console/counter");
+      await office.fill("#query", code);
+      await follow(office, "Search");
+      assert.equal(await office.innerText(".document-verdict h2"), "Valid", kind);
+    }
   });
 
   await t.test("an altered code fails everywhere", async () => {

@@ -191,7 +191,7 @@ test("a family", async (t) => {
     const { links, findings } = await record(pin);
     assert.deepEqual([links.map((it) => it.pin), findings], [[WIFE], []]);
     await follow(ward, "Reply");
-    await shows(ward, /Changes since this request[^]*Lê Thị Hoa/);
+    await shows(ward, /Corrections since this request[^]*Lê Thị Hoa/);
   });
 
   await t.test("registers an adult for the first time", async () => {

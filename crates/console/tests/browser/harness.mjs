@@ -6,11 +6,13 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:http2";
+import { request } from "node:https";
 import { createRequire } from "node:module";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
@@ -111,6 +113,39 @@ class Cluster {
   }
 
   /**
+   * Calls the first node's HTTP API, which is much faster than starting the program.
+   * @param {string} path
+   * @param {object} body
+   * @param {string} [principal]
+   * @returns {Promise<any>}
+   */
+  async api(path, body, principal = "centre@central") {
+    const [host] = await this.#addresses();
+    const headers = { "content-type": "application/json" };
+    const options = { method: "POST", headers, ...(await this.#credentials(principal)) };
+    const call = request(`https://${host}:23601/api/v1/${path}`, options);
+    const [response] = await once(call.end(JSON.stringify(body)), "response");
+    const answer = await json(response);
+    assert.equal(response.statusCode, 200, `${path}: ${JSON.stringify(answer)}`);
+    return answer;
+  }
+
+  /** @returns {Promise<string[]>} The address of each site. */
+  async #addresses() {
+    return (await readFile(join(this.scratch, "topology.toml"), "utf8")).match(/127(\.\d+){3}/g);
+  }
+
+  /**
+   * @param {string} principal
+   * @returns {Promise<{ ca: Buffer, cert: Buffer, key: Buffer }>}
+   */
+  async #credentials(principal) {
+    const files = ["server-ca.pem", `clients/${principal}.pem`, `clients/${principal}.key`];
+    const [ca, cert, key] = await Promise.all(files.map((it) => readFile(join(this.dir, "pki", it))));
+    return { ca, cert, key };
+  }
+
+  /**
    * Signs in through `banyan console`, in English.
    * @param {string} principal
    * @param {import("playwright-core").BrowserContextOptions} [options]
@@ -183,15 +218,14 @@ class Cluster {
    * @returns {Promise<void>}
    */
   async cutOff(id) {
-    const files = ["server-ca.pem", "clients/operator@central.pem", "clients/operator@central.key"];
-    const [ca, cert, key] = await Promise.all(files.map((it) => readFile(join(this.dir, "pki", it))));
-    const sites = (await readFile(join(this.scratch, "topology.toml"), "utf8")).match(/127(\.\d+){3}/g);
+    const credentials = await this.#credentials("operator@central");
+    const sites = await this.#addresses();
     const ids = sites.map((_, at) => at + 1);
     for (const own of ids) {
       const others = ids.filter((other) => (own === id) !== (other === id));
       // A CutLinksRequest in protobuf, for about 14 minutes.
       const message = id ? [...others.flatMap((it) => [0x08, it]), 0x10, 0x80, 0x80, 0x33] : [];
-      const session = connect(`https://${sites[own - 1]}:${23500 + own}`, { ca, cert, key });
+      const session = connect(`https://${sites[own - 1]}:${23500 + own}`, credentials);
       const call = session.request({
         ":method": "POST",
         ":path": "/banyan.v1.ClusterAdmin/CutLinks",

@@ -70,12 +70,11 @@ test("mistakes are taken back", async (t) => {
     assert.equal((await person(HEAD)).death.date, "2025-01-02");
   });
 
-  await t.test("a refusal leads to the later event", async () => {
+  await t.test("the history leads to the later event that is in the way", async () => {
     const dates = "--date 2026-02-03 --issued 2026-02-03";
     await enter("lan@ward", `marriage register ${WIFE} ${SINGLE} ${dates}`);
     await open(centre, HEAD, "/history");
-    await amend(centre, "error");
-    await review(centre);
+    await centre.getByText("Why this cannot be taken back").first().click();
     await shows(centre, /A later entry depends[^]*The entry: Marriage/);
     await follow(centre, "Open that entry");
     await shows(centre, /Mai Thị Bính[^]*Marriage/);
@@ -95,6 +94,19 @@ test("mistakes are taken back", async (t) => {
       await save(centre, /Cao Văn Đinh/);
       assert.equal((await person(SON)).life_status, status);
     }
+  });
+
+  await t.test("a ward asks to take back the death of another ward's resident", async () => {
+    await cluster.banyan("pki", "issue", "hai@ward", "--area", "16690", "--dir", "cluster/pki");
+    await enter("hai@ward", "death register 040085700205 --date 2026-03-04 --place 16690");
+    const other = await cluster.open("hai@ward");
+    for (const button of ["Correct the document’s number", "Entered in error"]) {
+      await other.goto("/console/start");
+      await follow(other, button);
+      await review(other);
+      await shows(other, /Check your answers[^]*Tạ Văn Kỷ[^]*Death registration/);
+    }
+    await save(other, /until another officer confirms/);
   });
 
   await t.test("a reform is withdrawn", async () => {

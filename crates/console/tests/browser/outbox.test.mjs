@@ -115,7 +115,7 @@ test("a cut-off province queues applications", async (t) => {
   await t.test("a new session is told what can be queued, and no page waits for the centre", async () => {
     page = await cluster.open("registrar@nghe-an");
     await isPrompt();
-    await shows(page, /^This server is cut off/);
+    await shows(page, /^This server is cut off.*queue births.*in the outbox/);
     await page.goto("/console/counter/marriage");
     await shows(page, /This form cannot be queued/);
     await inspectBoth(page, "outbox-marriage");

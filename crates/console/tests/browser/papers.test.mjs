@@ -59,7 +59,7 @@ test("an office's papers", async (t) => {
     const rejected = await download(page, "Tải các dòng bị từ chối");
     await page.goto("/console/import?lang=en");
     await page.setInputFiles("#file", file("rejected.xlsx", rejected));
-    await press("preview", "First 2 of 2 rows");
+    await press("preview", "First 1 of 1 rows");
     await shows(page, /Vũ Văn Sai[^]*Date of birth: /);
     await inspect(page, "import-rows");
   });
@@ -105,6 +105,13 @@ test("an office's papers", async (t) => {
     await inspectBoth(page, "scan-history");
     await page.goto(source);
     await shows(page, /Only the centre/);
+  });
+
+  await t.test("the list by import leads to the reference that it asks for", async () => {
+    await page.goto("/console/lists/import");
+    await follow(page, "Choose a reference under “Earlier imports”");
+    await follow(page, await page.innerText("tbody a[href*='/lists/import']"));
+    await shows(page, /By import[^]*Trần Văn Mẫu/);
   });
 
   await t.test("the import is undone, except for the record in use", async () => {

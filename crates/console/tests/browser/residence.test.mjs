@@ -226,6 +226,15 @@ test("a residence officer's day", async (t) => {
     assert.deepEqual(await list("temporary"), []);
   });
 
+  await t.test("renews a lapsed stay from its task, with its street", async () => {
+    const iso = (days) => inDays(days).split("/").reverse().join("-");
+    const stay = `stay register ${GUEST} --place 00004:Số7 --from ${iso(-90)} --until ${iso(-5)}`;
+    await centre(`${stay} --office C06 --document TT-1`);
+    await ward.goto("/console/tasks");
+    await ward.locator(`button[value="${GUEST}"][formaction$="/stay"]`).click();
+    assert.equal(await value("place.detail"), "Số7");
+  });
+
   await t.test("takes a notice of two guests, one with only a passport", async () => {
     await ward.goto("/console/counter/short-stay");
     const host = { "host.name": "Nhà nghỉ Hoa Sữa", "place.detail": "2 Ngũ Xã" };

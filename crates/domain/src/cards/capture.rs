@@ -72,7 +72,8 @@ impl ImagePosition {
     }
 
     /// The fingers that the image shows.
-    fn fingers(self) -> Vec<Self> {
+    #[must_use]
+    pub fn fingers(self) -> Vec<Self> {
         match self {
             Self::Portrait => Vec::new(),
             Self::RightFour => Self::ALL[1..5].to_vec(),

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Capture, CardGround, Checks, Hash};
+use super::{Capture, CardGround, CardObjection, Checks, Hash};
 use crate::cards::signer::SignerId;
 use crate::values::codes::coded;
 use crate::values::ids::number;
@@ -197,6 +197,8 @@ pub struct Card {
     pub signer: Option<SignerId>,
     /// The lease of the current serial named a specimen signer.
     pub specimen: bool,
+    /// What the officer who returned or rejected the file told the applicant.
+    pub objection: Option<CardObjection>,
 }
 
 impl Card {

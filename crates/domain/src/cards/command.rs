@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::{
-    Capture, CardGround, CardId, EnrolmentProgress, ExistingCard, Hash, MatchResult, MatchingMode,
-    ReviewDecision, Serial,
+    Capture, CardGround, CardId, CardObjection, EnrolmentProgress, ExistingCard, Hash, MatchResult,
+    MatchingMode, ReviewDecision, Serial,
 };
 use crate::cards::signer::SignerId;
 use crate::engine::gates::Feature;
@@ -33,8 +33,21 @@ pub struct CardCommand {
     pub serial: Option<Serial>,
     /// The officer's reason.
     pub reason: Option<Reason>,
+    /// For a return or rejection, what the applicant is told.
+    pub objection: Option<CardObjection>,
     /// The step.
     pub step: CardStep,
+}
+
+impl CardCommand {
+    /// The feature level that enables the command.
+    pub(crate) fn feature_level(&self) -> FeatureLevel {
+        let level = self.step.feature_level();
+        match self.objection {
+            Some(_) => level.max(Feature::CardObjections.level()),
+            None => level,
+        }
+    }
 }
 
 /// A step in the life cycle of a card.
@@ -278,4 +291,5 @@ rules! {
     SignatureRevoked = 43 "the card's signer is revoked; spoil the card and produce it again",
     FindingUnresolved = 44 "a confirmed biometric finding stops this person's files until the centre resolves it",
     NothingToResolve = 45 "the file has no confirmed duplicate or mismatch to resolve",
+    OldEnoughForPrints = 61 "from age six nobody is too young for fingerprints; take them, or give another reason",
 }

@@ -8,6 +8,7 @@ mod command;
 mod enrolment;
 mod existing;
 mod law;
+mod objection;
 pub(crate) mod rules;
 pub(crate) mod signer;
 mod state;
@@ -28,6 +29,7 @@ pub use enrolment::{
 pub use existing::{ExistingCard, StatedExpiry};
 pub use law::{CardGround, deadline, expiry, is_small_child};
 pub(crate) use law::{deadline_in, eligible};
+pub use objection::CardObjection;
 pub use rules::open_work::fingerprint_duplicate;
 pub use signer::SignerId;
 pub use state::identity::{BiometricStop, earlier_captures};

@@ -2,7 +2,7 @@
 
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::metadata::CommandName;
-use crate::engine::command::provenance::{Actor, Office};
+use crate::engine::command::provenance::{Actor, Office, SourceDocument};
 use crate::values::ids::{PersonId, Position, Timestamp, VersionNumber};
 
 /// How a command was decided.
@@ -27,6 +27,8 @@ pub struct AuditRecord {
     pub actor: Actor,
     /// Where.
     pub office: Office,
+    /// The source document of an accepted command whose result has no provenance to hold it.
+    pub document: Option<SourceDocument>,
     /// Which command.
     pub command: CommandName,
     /// How it was decided.

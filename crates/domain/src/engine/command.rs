@@ -17,7 +17,7 @@ use crate::engine::command::metadata::CommandName;
 use crate::engine::command::provenance::{Actor, LegalBasis, Office, Reason, SourceDocument};
 use crate::engine::gates::Feature;
 use crate::mistakes::duplicate::{Duplicate, DuplicateStep};
-use crate::mistakes::reversal::{RevertEvent, RevertStep, WithdrawReform};
+use crate::mistakes::reversal::{CorrectDocument, RevertEvent, RevertStep, WithdrawReform};
 use crate::mistakes::void::{ImportId, VoidRecord, VoidStep};
 use crate::outbox::Queued;
 use crate::person::person_ref::PersonRef;
@@ -31,7 +31,7 @@ use crate::residence::moves::{AnswerMove, Destination, RequestMove};
 use crate::sharing::directory::{
     ApprovalCommand, CorrectionCommand, CorrectionStep, DirectoryChange, Terms,
 };
-use crate::sharing::drafts::{Draft, ReservePin};
+use crate::sharing::drafts::{Draft, DraftKind, ReservePin};
 use crate::units::Reform;
 use crate::values::codes::Sex;
 use crate::values::date::CalendarDate;
@@ -307,6 +307,8 @@ pub enum Command {
     Queued(Box<Queued>),
     /// See [`RevertEvent`].
     RevertEvent(Box<RevertEvent>),
+    /// See [`CorrectDocument`].
+    CorrectDocument(Box<CorrectDocument>),
     /// See [`WithdrawReform`].
     WithdrawReform(Box<WithdrawReform>),
     /// A birth under a PIN that [`ReservePin`] gave.
@@ -337,6 +339,7 @@ impl Command {
                 RevertStep::Request => CommandName::RequestRevert,
                 RevertStep::Withdraw => CommandName::WithdrawRevert,
             },
+            Self::CorrectDocument(_) => CommandName::CorrectDocument,
             Self::WithdrawReform(_) => CommandName::WithdrawReform,
             Self::RecordUnidentifiedDeath(_) => CommandName::RecordUnidentifiedDeath,
             Self::Queued(queued) => queued.command.name(),
@@ -419,6 +422,7 @@ impl Command {
             | Self::RecordUnidentifiedDeath(_)
             | Self::VoidRecord(_)
             | Self::RevertEvent(_)
+            | Self::CorrectDocument(_)
             | Self::WithdrawReform(_)
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
@@ -480,6 +484,7 @@ impl Command {
             | Self::WithdrawReform(_)
             | Self::ConfigureCards(_) => return None,
             Self::RevertEvent(command) => return Some(command.whose),
+            Self::CorrectDocument(command) => return Some(command.whose),
             Self::Queued(queued) => return queued.command.subject(),
             Self::OfUpdate(command, _) => return command.subject(),
             Self::CorrectPerson(command) => return Some(command.whose),
@@ -615,6 +620,9 @@ impl Command {
             return Feature::StayTerms.level();
         }
         let is_new = match self.plain() {
+            Self::Directory(it) | Self::DirectoryWithTerms(it, _) if it.reason.is_some() => {
+                return Feature::DirectoryReasons.level();
+            }
             Self::Directory(it) => it.needs_level_4(None),
             Self::DirectoryWithTerms(_, terms) if terms.max_staleness_seconds.is_some() => {
                 return Feature::PurposeStaleness.level();
@@ -622,6 +630,9 @@ impl Command {
             Self::DirectoryWithTerms(it, terms) => it.needs_level_4(Some(terms)),
             Self::NotifyStay(it) if it.sole_pin().is_none() || it.host.is_some() => {
                 return Feature::GuestLists.level();
+            }
+            Self::SaveDraft(it) if it.kind == DraftKind::Referral => {
+                return Feature::ReferredRows.level();
             }
             Self::AmendStay(it) if it.pin.is_none() => return Feature::GuestLists.level(),
             Self::BirthWithPin(..) => return Feature::BirthWithPin.level(),
@@ -705,11 +716,15 @@ impl Command {
             Self::ParentBar(command) => Some(&command.reason),
             Self::VoidRecord(command) => Some(&command.reason),
             Self::RevertEvent(command) => Some(&command.reason),
+            Self::CorrectDocument(command) => Some(&command.reason),
             Self::WithdrawReform(command) => Some(&command.reason),
             Self::RecordUnidentifiedDeath(command) => Some(&command.description),
             Self::Attachment(command) => command.note.as_ref(),
             Self::AnswerMove(command) => command.reason.as_ref(),
             Self::Card(command) => command.reason.as_ref(),
+            Self::Directory(command) | Self::DirectoryWithTerms(command, _) => {
+                command.reason.as_ref()
+            }
             Self::NotifyStay(command) => Some(&command.reason),
             Self::AmendStay(command) => Some(&command.reason),
             _ => None,
@@ -740,7 +755,7 @@ impl Envelope {
     #[must_use]
     pub fn feature_level(&self) -> FeatureLevel {
         let level = match &self.command {
-            Command::Card(command) => command.step.feature_level(),
+            Command::Card(command) => command.feature_level(),
             Command::ConfigureCards(settings) => settings.feature_level(),
             command => command.required_level(),
         };

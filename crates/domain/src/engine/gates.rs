@@ -155,6 +155,10 @@ features! {
 
     /// A registered spouse, parent or guardian shows a nationality that the form left out.
     RelativeNationality: RELEASE_0_5, Migration;
+    /// A relative regains the nationality or CMND that an earlier upgrade dropped.
+    DroppedDetails: RELEASE_0_5, Migration;
+    /// A record regains a stated parent or spouse whom level 4's migration did not recover.
+    DroppedRelatives: RELEASE_0_5, Migration;
     /// A person who waits for a household keeps its number, also if its head is not shown.
     WaitingKeepsNumber: RELEASE_0_5, Migration;
     /// A purpose can set how old the data behind its answers may be.
@@ -170,6 +174,12 @@ features! {
     FindingsFollowPerson: RELEASE_0_5, Enabled;
     /// A capture that the matcher had missed opens findings on files that were already screened.
     LateHits: RELEASE_0_5, Enabled;
+    /// From age six, a capture cannot excuse a finger by the applicant's age.
+    AgeExcuseAtCapture: RELEASE_0_5, Enabled;
+    /// An officer neither approves nor reviews their own images that a later capture has kept.
+    KeptImages: RELEASE_0_5, Enabled;
+    /// A return or rejection can state an objection, which the applicant sees.
+    CardObjections: RELEASE_0_5, Enabled;
     /// A card records whether its signer is a specimen.
     SpecimenCards: RELEASE_0_5, Enabled;
     /// A subscription records its owner's certificate, and stops when that is revoked.
@@ -186,8 +196,12 @@ features! {
     NamesakeHeads: RELEASE_0_5, Migration;
     /// A reversal reopens what its event closed, and flags the records that it may not restore.
     CheckedReversals: RELEASE_0_5, Enabled;
+    /// The author of an event can request its reversal, also outside their area.
+    AuthorRequestsReversal: RELEASE_0_5, Enabled;
     /// A record keeps which values were only assumed, and a correction can confirm them.
     ValueOrigins: RELEASE_0_5, Enabled;
+    /// A command that would change nothing is refused, and so is a linked relative's former name.
+    EffectRequired: RELEASE_0_5, Enabled;
     /// Documents omit or mark what is only inferred, and what an open request may take back.
     DocumentMarks: RELEASE_0_5, Enabled;
     /// A correction may leave out a representative whose authority a death or an adoption ended.
@@ -204,18 +218,26 @@ features! {
     BirthDatesLinks: RELEASE_0_5, Migration;
     /// The events of both merged records count from their dates, and the latest gives the value.
     MergeKeepsDates: RELEASE_0_5, Migration;
+    /// A refused merge says which of name, birth date and sex differ.
+    MergeNamesFields: RELEASE_0_5, Enabled;
     /// A marriage or recognition without a link keeps its place, and a marriage how it ended.
     UnlinkedDetails: RELEASE_0_5, Enabled;
     /// A record without a PIN can take the one that its person already holds.
     IssuedPinLater: RELEASE_0_5, Enabled;
     /// Versions name the update from a list that made them, so that it can be undone as a whole.
     UndoableUpdates: RELEASE_0_5, Enabled;
+    /// A row that only the centre may register waits for it as a draft.
+    ReferredRows: RELEASE_0_5, Enabled;
     /// A household stores its number, and keeps it through a move within its ward.
     HouseholdNumbers: RELEASE_0_5, Migration;
     /// A member whose head is not found gets a task, and numbers are compared by their meaning.
     WaitingMembers: RELEASE_0_5, Migration;
     /// Each temporary residence holds for its own term, and names its host.
     StayTerms: RELEASE_0_5, Enabled;
+    /// A completed move is listed for the wards that its persons have left.
+    Departures: RELEASE_0_5, Enabled;
+    /// A move request keeps the reason of a confirmation that does not complete it.
+    ConfirmationReasons: RELEASE_0_5, Enabled;
     /// Documents state the current address that follows from the stay or absence in force.
     CurrentAddress: RELEASE_0_5, Enabled;
     /// One notice covers several guests, including those who have only a passport.
@@ -224,6 +246,10 @@ features! {
     CitedCertificates: RELEASE_0_5, Migration;
     /// An office corrects a registered street address or relation without a move.
     ResidenceCorrections: RELEASE_0_5, Enabled;
+    /// A change to the directory, such as a suspension, can state its reason.
+    DirectoryReasons: RELEASE_0_5, Enabled;
+    /// The audit record keeps the source document of a command that stores it nowhere else.
+    AuditedDocuments: RELEASE_0_5, Enabled;
     /// A new or corrected form joins a household whose head an office has registered.
     FormsJoinRegistered: RELEASE_0_5, Enabled;
     /// A street address that differs from the household's leaves an established relation alone.

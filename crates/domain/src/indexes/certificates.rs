@@ -31,3 +31,18 @@ pub fn certificate_term(version: &PersonVersion) -> Option<Term> {
     let year = book_year_of(version)?.to_string();
     Some(Term(hash(&["certificate", book, &year, &document])))
 }
+
+/// The terms that the entry `made` gains from a `correction` of its document.
+///
+/// Its earlier terms stay, so readers compare the document of each record that they find.
+#[must_use]
+pub fn corrected_terms(made: &PersonVersion, correction: &PersonVersion) -> Vec<Term> {
+    let right = made.with_right_document([correction]);
+    let source = &right.provenance;
+    let is_first = made.version.get() == 1;
+    let document = is_first.then(|| Term::of_document(&source.office, &source.document));
+    document
+        .into_iter()
+        .chain(certificate_term(&right))
+        .collect()
+}

@@ -16,7 +16,7 @@ pub(crate) mod streets;
 mod term;
 
 pub use book::{book_year, document_key};
-pub use certificates::certificate_term;
+pub use certificates::{certificate_term, corrected_terms};
 pub use name_forms::NameForm;
 pub(crate) use numbers::Numbers;
 pub use numbers::number_terms;

@@ -5,7 +5,10 @@ use std::collections::btree_map::Entry;
 
 use crate::indexes::rows::row_terms;
 use crate::indexes::search::search_entries;
-use crate::indexes::{QualityCounts, Term, certificate_term, number_terms, registered_term};
+use crate::indexes::{
+    QualityCounts, Term, certificate_term, corrected_terms, number_terms, registered_term,
+};
+use crate::mistakes::state::documents::corrected_entry;
 use crate::person::state::history;
 use crate::person::timeline::all_data;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
@@ -160,8 +163,12 @@ impl<'a> Indexer<'a> {
         new.map_or(Ok(()), |term| self.add_term(term, after.person))
     }
 
-    /// Adds the [`certificate_term`] of a version.
+    /// Adds the [`certificate_term`] of a version, or its [`corrected_terms`].
     pub(crate) fn add_certificate(&mut self, version: &PersonVersion) -> Result<(), ViewFault> {
+        if let Some(made) = corrected_entry(self.view, version)? {
+            let mut terms = corrected_terms(&made, version).into_iter();
+            return terms.try_for_each(|term| self.add_term(term, version.person));
+        }
         certificate_term(version).map_or(Ok(()), |term| self.add_term(term, version.person))
     }
 

@@ -7,8 +7,10 @@
 
 mod articles;
 mod items;
+mod job;
 mod jurisdiction;
 pub mod policy;
+mod readers;
 mod state;
 
 use crate::values::codes::{FindingCode, coded};
@@ -16,7 +18,11 @@ use crate::values::date::{BirthDate, CalendarDate};
 
 pub use articles::{ARTICLES, Article, RECORDS};
 pub use items::{ITEM_LISTS, Item, ItemList};
+pub use job::Job;
 pub(crate) use jurisdiction::Jurisdiction;
+pub use readers::offers::cards::offers_on_card;
+pub use readers::offers::obstacle::obstacle_to_reversal;
+pub use readers::offers::{Offer, links_for, offers_on, offers_to};
 
 coded! {
     /// A rule about persons who are to be linked, or registered somewhere.

@@ -14,7 +14,8 @@
 //! | ask to void a record, or withdraw that | record in the area | yes | no |
 //! | void a record | no | yes, but not whoever asked | no |
 //! | take back an event, or correct its date | as for the command that the table names | yes | no |
-//! | ask for that, or withdraw the request | record in the area | yes | no |
+//! | ask for that, or withdraw the request | record in the area, or own entry and own request | yes | no |
+//! | correct the number of an entry's document | entered by an office in the area | yes | no |
 //! | record an unidentified person's death | death in the area | yes | no |
 //! | allot a number to whoever is registered without | record in the area; born since 2016: birth registration in the area | yes | no |
 //! | re-establish a number | no | yes, but not whoever made the change that calls for it | no |
@@ -85,7 +86,7 @@ pub(crate) use crate::law::state::settlement::settles;
 pub use fields::Fields;
 pub use home::is_at_home;
 use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, stays_in, vouches};
-use residence::is_let_go;
+pub(crate) use residence::is_let_go;
 pub use residence::moves;
 
 /// What somebody wants to do.
@@ -225,6 +226,13 @@ pub enum Resource<'a> {
 }
 
 impl<'a> Resource<'a> {
+    /// The area of the office that entered a version. The centre's is the whole country.
+    #[must_use]
+    pub fn office_of(made: &PersonVersion) -> Self {
+        let area = made.provenance.actor.role.area();
+        area.map_or(Self::Scope(None), Self::Residents)
+    }
+
     /// A person's record, in the form in which this actor's rights are decided.
     #[must_use]
     pub fn record(actor: &Actor, person: &'a PersonVersion, day: CalendarDate) -> Self {
@@ -455,9 +463,11 @@ fn may_submit(
             inside
         }
         (CommandName::AttachScan, Resource::Card { .. }) => card_lies_in(units, resource, area),
-        (CommandName::SaveDraft | CommandName::WithdrawScan, Resource::Residents(unit)) => {
-            units.is_within(*unit, area)
-        }
+        (
+            CommandName::SaveDraft | CommandName::WithdrawScan | CommandName::CorrectDocument,
+            Resource::Residents(unit),
+        ) => units.is_within(*unit, area),
+        (CommandName::CorrectDocument, Resource::Scope(None)) => false,
         (
             CommandName::RegisterBirth
             | CommandName::ReservePin

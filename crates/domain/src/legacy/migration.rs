@@ -86,7 +86,9 @@ pub fn migrate_to(
             )?);
             let repairs = [
                 Repair::HouseholdNumberKept,
-                Repair::NationalityRestored,
+                // It replaces whole relatives, whose details the next repair completes.
+                Repair::RelativeRelinked,
+                Repair::RelativeRestored,
                 Repair::HouseholdNumberRestored,
                 Repair::LimitLifted,
                 Repair::FamilyRechecked,
@@ -229,7 +231,8 @@ fn repair_families(
     repair: Repair,
 ) -> Result<Vec<Mutation>, ViewFault> {
     let is_due = match repair {
-        Repair::NationalityRestored => families::lacks_nationality,
+        Repair::RelativeRelinked => families::may_lack_relative,
+        Repair::RelativeRestored => families::may_lack_details,
         Repair::HouseholdNumberRestored => families::lacks_number,
         Repair::HouseholdNumberKept => families::is_member,
         Repair::LimitLifted => families::may_have_met_limit,
@@ -377,7 +380,7 @@ fn commit(
     );
     mutations.push(audit(
         &context,
-        work.envelope,
+        work,
         Decision::Accepted,
         &outcome,
         Some(person),

@@ -65,6 +65,12 @@ coded! {
         Officer = 9 "OFFICER",
         /// The other record has changed since it was read.
         OtherChanged = 10 "OTHER_CHANGED",
+        /// The names differ. From feature level 5, this and the next two replace `Identity`.
+        Name = 17 "NAME",
+        /// The birth dates differ, or only one of them has a day and a month.
+        BirthDate = 18 "BIRTH_DATE",
+        /// The sexes differ.
+        Sex = 19 "SEX",
     }
 }
 
@@ -74,6 +80,9 @@ impl MergeObstacle {
     pub const fn words(self) -> &'static str {
         match self {
             Self::Identity => "name, birth date or sex differ",
+            Self::Name => "the name differs",
+            Self::BirthDate => "the birth date differs",
+            Self::Sex => "the sex differs",
             Self::LifeStatus => "only one of them records that death",
             Self::LinkedToEachOther => "they are linked to each other",
             Self::Parents => "they name different parents",

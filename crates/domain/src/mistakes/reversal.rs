@@ -66,6 +66,17 @@ impl RevertEvent {
     }
 }
 
+/// Corrects the number of an entry's source document. The command's own document is the right one.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CorrectDocument {
+    /// Whose history.
+    pub whose: PersonRef,
+    /// The version that the entry made.
+    pub event: VersionNumber,
+    /// Why.
+    pub reason: Reason,
+}
+
 /// Withdraws a reform that is not yet in force. It keeps its number and its country codes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WithdrawReform {
@@ -108,6 +119,10 @@ coded! {
         HasFinalDependent = 14 "a later entry depends on it and is final, so enter the right facts as a new event",
         /// The version may be one of a record that was merged into another.
         Merged = 15 "this record was merged: part it to reach its own events, or use the kept record's PIN for that record's",
+        /// The new number is the old one.
+        SameDocument = 22 "the entry already cites this document",
+        /// The numbers of an office's documents are its own affair.
+        OtherOffice = 23 "only the office that made the entry, or one above it, can correct its document",
     }
 }
 

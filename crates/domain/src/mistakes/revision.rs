@@ -20,6 +20,8 @@ pub struct Revision {
     /// The update from a list whose correction, or whose undo, made this version. Relatives'
     /// versions that only follow it have the same mark. From feature level 5.
     pub update: Option<UpdateMark>,
+    /// The earlier version whose source document is rightly this version's. From feature level 5.
+    pub corrects_document: Option<VersionNumber>,
 }
 
 /// Ties a version to an update from a list.
@@ -167,6 +169,21 @@ impl PersonVersion {
         self.revision.amends.is_none()
             && self.provenance.command != CommandName::RevertEvent
             && !self.entered.iter().any(|it| it.is_derived)
+    }
+
+    /// Returns this version with its source document as last corrected among the record's
+    /// `versions`, which may come in any order.
+    #[must_use]
+    pub fn with_right_document<'a>(&self, versions: impl IntoIterator<Item = &'a Self>) -> Self {
+        let correction = versions
+            .into_iter()
+            .filter(|it| it.revision.corrects_document == Some(self.version))
+            .max_by_key(|it| it.version);
+        let mut right = self.clone();
+        if let Some(correction) = correction {
+            right.provenance.document = correction.provenance.document.clone();
+        }
+        right
     }
 
     pub(crate) fn is_confirmation(&self) -> bool {

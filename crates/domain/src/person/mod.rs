@@ -15,7 +15,7 @@ pub(crate) mod version;
 
 pub use readers::lists::{
     Classifier, Description, Namesakes, PossibleMatch, RIVALS_MAX, RowClass, RowContext, RowDoubt,
-    RowKey, RowTerms, RowVerdict, correction_key,
+    RowKey, RowTerms, RowVerdict, correction_key, referral_id, referral_prefix,
 };
 pub use state::past::Past;
 pub use state::reading::certainty::{Certainty, Inference, inferred};

@@ -15,7 +15,10 @@ pub(crate) fn told_by_name(command: CommandName, version: &PersonVersion) -> Vec
             findings.retain(|finding| finding.field.starts_with("death"));
             findings
         }
-        CommandName::RevertEvent | CommandName::RequestRevert | CommandName::WithdrawRevert => {
+        CommandName::RevertEvent
+        | CommandName::RequestRevert
+        | CommandName::WithdrawRevert
+        | CommandName::CorrectDocument => {
             let mut findings = version.findings.clone();
             findings.retain(|finding| finding.code == FindingCode::ReversalToCheck);
             findings

@@ -119,6 +119,16 @@ coded! {
         Waiting = 2 "WAITING",
         /// Its closed requests.
         Answered = 3 "ANSWERED",
+        /// The completed requests by which its residents have left.
+        Departed = 23 "DEPARTED",
+    }
+}
+
+impl MoveList {
+    /// Whether it holds closed requests, which are listed latest first.
+    #[must_use]
+    pub const fn is_of_closed(self) -> bool {
+        matches!(self, Self::Answered | Self::Departed)
     }
 }
 
@@ -185,8 +195,10 @@ pub struct Move {
     pub requested: Stamp,
     /// Its closing.
     pub closed: Option<Stamp>,
-    /// The reason of the answer that closed it.
+    /// The reason of its refusal or withdrawal, or the latest that a confirmation gave.
     pub reason: Option<Reason>,
+    /// The old wards that list it as a departure (feature level 5).
+    pub left: Vec<Locality>,
 }
 
 impl Move {

@@ -15,7 +15,9 @@ impl Move {
         let destination = Locality::of(&self.place, &Place::default());
         if self.state != MoveState::Open {
             let was_asked = self.movers.iter().any(|it| it.state != MoverState::Exempt);
-            return Vec::from_iter(was_asked.then(|| listed(MoveList::Answered, destination)));
+            let answered = was_asked.then(|| listed(MoveList::Answered, destination));
+            let departed = self.left.iter().map(|it| listed(MoveList::Departed, *it));
+            return answered.into_iter().chain(departed).collect();
         }
         let mut entries = vec![listed(MoveList::Waiting, destination)];
         let mut homes = Vec::new();

@@ -29,6 +29,8 @@ coded! {
         Enrollment = 3 "enrollment",
         /// A request for a card.
         CredentialRequest = 4 "credential_request",
+        /// A row of a list that only the centre may register, with its decision.
+        Referral = 15 "referral",
     }
 }
 

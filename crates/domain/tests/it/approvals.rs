@@ -68,6 +68,7 @@ impl Directory {
                 details,
             },
             expected_version: VersionNumber(version),
+            reason: None,
         };
         assert_eq!(
             self.submit(centre(), Command::Directory(Box::new(change))),

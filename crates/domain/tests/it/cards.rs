@@ -123,6 +123,7 @@ impl Registry {
             expected_version: None,
             serial: serial.map(Serial),
             reason: None,
+            objection: None,
             step,
         };
         self.send(actor, Command::Card(Box::new(command))).map(drop)
@@ -720,4 +721,27 @@ fn a_card_is_approved_only_with_an_address() {
     registry.steps(&steps[..4]);
     registry.correct(|data| data.current_residence = province("79"));
     assert_eq!(registry.card(1).state, CardState::Captured);
+}
+
+#[test]
+fn a_step_is_offered_exactly_if_it_is_accepted() {
+    use CardStep::*;
+    let life = life_cycle(CardGround::FirstIssue);
+    let steps = [
+        Check, Approve, Deliver, Spoil, Return, Withdraw, Reject, ReportLost, Hold, Release, Revoke,
+    ];
+    for done in 1..=life.len() {
+        for officer in [centre(), registrar("40"), registrar("79")] {
+            for step in &steps {
+                let mut registry = Registry::new();
+                registry.steps(&life[..done]);
+                let (card, name) = (registry.card(1), step.name());
+                let offers =
+                    law::offers_on_card(&registry.view, &officer, &card, &[name], registry.now);
+                let (_, offer) = offers.unwrap().remove(0);
+                let taken = registry.step_as(officer.clone(), None, step.clone());
+                assert_eq!(offer == law::Offer::Allowed, taken.is_ok(), "{done} {name}");
+            }
+        }
+    }
 }

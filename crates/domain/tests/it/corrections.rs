@@ -158,3 +158,37 @@ fn a_wrong_father_is_replaced_only_from_a_document_that_names_the_parents() {
     registry.step(&certified(reversal), ACCEPTED);
     assert_eq!(fathers(&registry), [true, false]);
 }
+
+#[test]
+fn a_correction_that_restores_a_fathers_former_name_is_refused() {
+    for (level, outcome) in [
+        (FeatureLevel::RELEASE_0_4, ACCEPTED),
+        (FeatureLevel::RELEASE_0_5, "HELD_BY_LINK"),
+    ] {
+        let mut registry = family(level);
+        registry.step("CorrectPerson; pin: #1; name: Cao Văn Bính", ACCEPTED);
+        registry.step("CorrectPerson; pin: #4; father: Cao Văn Bình #1", outcome);
+        let with_more = "CorrectPerson; pin: #4; father: Cao Văn Bình #1; called: Tí";
+        registry.step(with_more, outcome);
+    }
+}
+
+#[test]
+fn a_command_that_would_change_nothing_is_refused() {
+    let stay = "RegisterStay; pin: #2; place: 01/001/00004; from: 2026-10-01; until: 2027-10-01";
+    for (level, outcome) in [
+        (FeatureLevel::RELEASE_0_4, ACCEPTED),
+        (FeatureLevel::RELEASE_0_5, "NOTHING_TO_CHANGE"),
+    ] {
+        let mut registry = family(level);
+        for line in [
+            "CorrectPerson; pin: #2; called: Tí",
+            "ChangePerson; pin: #2; religion: 01; on: 2026-06-01",
+            "NameOfficer; pin: #2; acts-as: cuong@central",
+            stay,
+        ] {
+            registry.step(line, ACCEPTED);
+            registry.step(line, outcome);
+        }
+    }
+}

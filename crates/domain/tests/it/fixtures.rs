@@ -177,6 +177,7 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         | CommandName::WithdrawVoid => (LegalBasis::Correction, DocumentKind::AuthorityDecision),
         CommandName::RequestCorrection
         | CommandName::ResolveCorrection
+        | CommandName::CorrectDocument
         | CommandName::WithdrawScan => (LegalBasis::Correction, DocumentKind::Other),
         CommandName::NameOfficer
         | CommandName::ChangeDirectory

@@ -46,7 +46,7 @@ const LEVEL_4: &str = "given: feature level 4";
 const UPGRADE: &str = "given: an upgrade";
 
 /// The commands that are no events in a life: settings, accounts, paperwork and the matcher's
-/// reports. They change no record, household or count. Every other command needs a generator.
+/// reports. They change no fact, household or count. Every other command needs a generator.
 const NOT_EVENTS: &[CommandName] = {
     use CommandName::*;
     &[
@@ -70,6 +70,7 @@ const NOT_EVENTS: &[CommandName] = {
         LiftParentBar,
         AttachScan,
         WithdrawScan,
+        CorrectDocument,
     ]
 };
 

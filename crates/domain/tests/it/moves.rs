@@ -86,7 +86,9 @@ fn nothing_changes_until_every_old_ward_has_confirmed() {
     for ward in ["00004", "16669"] {
         town.answer("ConfirmMove", ward, OUTSIDE);
     }
-    town.answer("ConfirmMove", "16666", OK);
+    town.answer("ConfirmMove; reason: has left", "16666", OK);
+    let reason = town.0.view.move_request(1).unwrap().unwrap().reason;
+    assert_eq!(reason.unwrap().as_str(), "has left");
     town.answer("ConfirmMove", "16666", "no person in the request waits");
     assert_eq!((town.state(), town.records()), (Open, before));
 
@@ -127,7 +129,7 @@ fn a_refusal_or_withdrawal_frees_everybody() {
 #[test]
 fn a_family_joins_a_household_unless_that_has_changed() {
     for (meanwhile, expected, members) in [
-        ("CorrectPerson; pin: #5", OK, vec![5, 1, 2]),
+        ("CorrectPerson; pin: #5; called: Tí", OK, vec![5, 1, 2]),
         (
             "RegisterHousehold; pin: #5; place: 42",
             "has changed",
@@ -229,7 +231,10 @@ fn a_request_survives_a_new_pin_and_a_reform() {
         );
     }
     town.answer("ConfirmMove", "16669", OK);
-    town.step("CorrectPerson; pin: #2; as: registrar 00001", OK);
+    town.step(
+        "CorrectPerson; pin: #2; called: Tí; as: registrar 00001",
+        OK,
+    );
 }
 
 #[test]

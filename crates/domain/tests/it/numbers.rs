@@ -5,7 +5,7 @@ use banyan_domain::legacy::{Repair, has_drifted};
 use banyan_domain::person::{RowClass, RowDoubt, RowTerms};
 use banyan_domain::residence::number::canonical;
 use banyan_domain::{
-    FeatureLevel, Household, HouseholdId, HouseholdKey, PersonData, Relation, Text,
+    FeatureLevel, Household, HouseholdId, HouseholdKey, PersonData, RelatedPerson, Relation, Text,
 };
 
 use crate::lives::Events;
@@ -126,6 +126,7 @@ fn a_carried_number_must_be_free_at_the_new_address() {
     // A clash that forms have made stops neither a new head nor a move.
     let mut registry = hamlet(FeatureLevel::LATEST);
     registry.step(&format!("{form}; lives-at: 40/412/16663"), "accepted");
+    registry.step("ChangeHead; pin: #2; members: #1 PARENT", "accepted");
     registry.step("ChangeHead; pin: #1; members: #2 CHILD", "accepted");
     registry.step(&format!("{MOVE}/16663/Xóm 6"), "accepted");
     assert_eq!(numbers(&registry), ["11", "11"]);
@@ -192,6 +193,48 @@ fn an_update_reports_another_number_for_a_registered_household() {
             class("99"),
             RowClass::Ambiguous(RowDoubt::RegisteredNumber, _)
         ));
+    }
+}
+
+#[test]
+fn an_update_reports_another_head_or_relation_in_a_registered_household() {
+    let mut registry = hamlet(FeatureLevel::LATEST);
+    let moves = "RegisterHousehold; pin: #3; members: #2 CO_TENANT; place: 40/412/16666/Xóm 6";
+    registry.step(moves, "accepted");
+    let member = registry.record(2);
+    let class = |relation: Relation, head: Option<u64>| {
+        let head = head.map(|id| RelatedPerson {
+            name: registry.record(id).data.name.clone(),
+            pin: None,
+            cmnd: None,
+            nationality: None,
+        });
+        let mut data = PersonData::clone(&member.data);
+        data.household = Some(Household::new(None, relation, None, head, Vec::new()).unwrap());
+        update(
+            &registry.view,
+            member.pin.unwrap(),
+            data,
+            RowTerms::default(),
+        )
+    };
+    assert!(!matches!(
+        class(Relation::CoTenant, Some(3)).class,
+        RowClass::Ambiguous(..) | RowClass::Stale
+    ));
+    assert_eq!(class(Relation::Child, Some(1)).outdated, ["household"]);
+    for (relation, head) in [
+        (Relation::Sibling, Some(3)),
+        (Relation::CoTenant, Some(1)),
+        (Relation::Head, None),
+    ] {
+        assert!(
+            matches!(
+                class(relation, head).class,
+                RowClass::Ambiguous(RowDoubt::RegisteredRelation, _)
+            ),
+            "{relation:?}"
+        );
     }
 }
 

@@ -166,7 +166,7 @@ fn every_command_is_allowed_for_its_roles_only() {
             RecordEnrolment | RequireMatching | SuspendMatching => (Resource::Units, centre_only),
             ApproveCard | RejectCard | LeaseCard | ProduceCard | RevokeCard => (card, centre_only),
             AttachScan => (card, offices),
-            WithdrawScan => (Resource::Residents(actors[0].role.area().unwrap()), offices),
+            WithdrawScan | CorrectDocument => (Resource::Residents(actors[0].role.area().unwrap()), offices),
             ImportCard | RemoveImportedCard => (card, centre_only),
             ReformUnits | WithdrawReform | ConfigureCards | ChangeDirectory => (Resource::Units, centre_only),
         };

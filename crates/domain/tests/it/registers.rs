@@ -254,6 +254,17 @@ fn every_register_answers_every_operation() {
 }
 
 #[test]
+fn the_audit_trail_keeps_the_documents_of_a_request_and_its_reply() {
+    for (level, expected) in [(FeatureLevel::RELEASE_0_4, 0), (FeatureLevel::LATEST, 2)] {
+        let mut office = Office::at(level);
+        office.run("complain\nreply").unwrap();
+        office.run("reply").unwrap_err();
+        let trail = office.registry.view.audit().iter();
+        assert_eq!(trail.filter(|it| it.document.is_some()).count(), expected);
+    }
+}
+
+#[test]
 fn verify_finds_a_missing_or_stray_index_entry() {
     use banyan_domain::sharing::directory::DirectoryKey::{
         Alias, Attachments, OpenCorrection, OpenMove,
@@ -320,8 +331,8 @@ fn an_undo_leaves_other_requests_to_void_alone() {
 
 #[test]
 fn a_new_pin_and_a_fingerprint_duplicate_are_tasks_until_the_ward_acts() {
-    let replaced = "CorrectPerson\nCorrectPerson; born: 1979\nReestablishPin";
-    let matched = "CorrectPerson\nApplyForCard; pin: #2\nWithdrawCard; pin: #2\nApplyForCard\nCaptureCard\nmatch";
+    let replaced = "CorrectPerson; born: 1979\nReestablishPin";
+    let matched = "ApplyForCard; pin: #2\nWithdrawCard; pin: #2\nApplyForCard\nCaptureCard\nmatch";
     let (other, report) = ("CorrectPerson; ethnicity: 02", "ReportDuplicate; with: #2");
     for (steps, expected) in [
         (&[replaced, other][..], "1:PinReplaced"),
@@ -336,8 +347,22 @@ fn a_new_pin_and_a_fingerprint_duplicate_are_tasks_until_the_ward_acts() {
             "1:MayBeDuplicate 2:MayBeDuplicate",
         ),
     ] {
-        assert_eq!(result(FeatureLevel::LATEST, steps), expected, "{steps:?}");
+        // An earlier review closes no later task. Level 4 accepts one without any task.
+        let mut office = Office::at(FeatureLevel::LATEST);
+        office.registry.view.set_level(FeatureLevel::RELEASE_0_4);
+        office.run("CorrectPerson").unwrap();
+        office.registry.view.set_level(FeatureLevel::LATEST);
+        office.run(&steps.join("\n")).unwrap();
+        assert_eq!(office.work(), expected, "{steps:?}");
     }
+}
+
+#[test]
+fn a_review_is_accepted_only_while_it_closes_a_task() {
+    let mut office = Office::at(FeatureLevel::LATEST);
+    let steps = "CorrectPerson; born: 1979\nReestablishPin\nCorrectPerson";
+    office.run(steps).unwrap();
+    assert_eq!(office.run("CorrectPerson"), Err(Rejection::NothingToChange));
 }
 
 #[test]

@@ -88,6 +88,24 @@ fn a_ward_asks_the_province_to_correct_a_date_of_death() {
 }
 
 #[test]
+fn whoever_entered_an_event_can_request_its_reversal_from_another_area() {
+    let mut registry = story(
+        "RegisterPerson; pin: 040163700205; name: Vi Thị Đinh; born: 1963-03-02; lives-at: 01/001/00004
+        RegisterMarriage; pin: $other; with: 040163700205; on: 2026-06-01; as: registrar 01
+        RequestRevert; pin: $other; event: RegisterMarriage; as: registrar 01 named colleague => outside the actor's area
+        RequestRevert; pin: $other; event: RegisterMarriage; as: registrar 16666 named home
+        WithdrawRevert; pin: $other; event: RegisterMarriage; as: registrar 01 => outside the actor's area
+        WithdrawRevert; pin: $other; event: RegisterMarriage; as: registrar 16666 named home
+        RequestRevert; pin: $other; event: RegisterMarriage; as: registrar 01");
+    assert!(has_task(&registry, TaskKind::RevertRequested));
+    enter(
+        &mut registry,
+        "WithdrawRevert; pin: $other; event: RegisterMarriage; as: registrar 01",
+    );
+    assert!(!has_task(&registry, TaskKind::RevertRequested));
+}
+
+#[test]
 fn a_refusal_names_the_event_that_depends_on_the_mistake() {
     let registry = story(
         "RecordDeath; pin: $man; died: DECEASED 2026-01-10

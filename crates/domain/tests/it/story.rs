@@ -242,7 +242,9 @@ impl Registry {
             self.view = MemoryView::at_level(FeatureLevel(level.parse().unwrap()));
             return format!("an empty registry at level {level}");
         }
-        if words == "an upgrade" {
+        if let Some(target) = words.strip_prefix("an upgrade") {
+            let target = target.strip_prefix(" to level ");
+            let target = target.map_or(FeatureLevel::LATEST.0, |level| level.parse().unwrap());
             self.blocks += 1;
             let position = Position {
                 term: 1,
@@ -257,7 +259,7 @@ impl Registry {
                 self.view.set_level(FeatureLevel::RELEASE_0_2);
             }
             let next = self.view.features().unwrap().level.0 + 1;
-            for level in (next..=FeatureLevel::LATEST.0).map(FeatureLevel) {
+            for level in (next..=target).map(FeatureLevel) {
                 // One record at a time, as if the leader changed after each.
                 for person in persons.clone() {
                     let mutations =
@@ -350,6 +352,13 @@ impl Registry {
             CommandName::RevertEvent => self.revert(given, RevertStep::Revert),
             CommandName::RequestRevert => self.revert(given, RevertStep::Request),
             CommandName::WithdrawRevert => self.revert(given, RevertStep::Withdraw),
+            CommandName::CorrectDocument => {
+                Command::CorrectDocument(Box::new(banyan_domain::CorrectDocument {
+                    whose: self.whose(given),
+                    event: VersionNumber(given.get("event").unwrap().parse().unwrap()),
+                    reason: reason(given),
+                }))
+            }
             CommandName::WithdrawReform => {
                 let number = ReformNumber(given.get("number").unwrap().parse().unwrap());
                 let reason = reason(given);

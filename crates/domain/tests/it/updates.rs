@@ -10,6 +10,7 @@ use banyan_domain::{
 };
 
 use crate::fixtures::{envelope, today};
+use crate::lives::lists;
 use crate::one_pin::Country;
 use crate::story::Registry;
 use crate::words::{Given, fields};
@@ -119,4 +120,31 @@ fn a_reversal_bars_only_the_value_that_an_officer_took_back() {
         assert!(is_entered(&registry, "03"));
         assert_eq!(is_entered(&registry, "02"), undo.is_some());
     }
+}
+
+#[test]
+fn a_spouses_former_pin_is_outdated_after_a_divorce_is_taken_back() {
+    let mut registry = Registry::default();
+    for line in [
+        MAN,
+        "RegisterPerson; name: Lê Thị Ất; born: 1962-04-05; sex: FEMALE",
+        "RegisterMarriage; pin: #1; with: #2; on: 2005-06-01",
+    ] {
+        enter(&mut registry, line, None);
+    }
+    let listed = registry.record(1);
+    for line in [
+        "EndMarriage; pin: #1; with: #2; on: 2010-01-01",
+        "CorrectPerson; pin: #2; born: 1961-04-05",
+        "ReestablishPin; pin: #2",
+        "RevertEvent; pin: #1; event: EndMarriage; document: COURT_DECISION 99",
+    ] {
+        enter(&mut registry, line, None);
+    }
+    let spouse = registry.record(1).data.spouse.clone().unwrap();
+    assert_eq!(spouse.pin, registry.record(2).pin);
+    let (pin, row) = (listed.pin.unwrap(), PersonData::clone(&listed.data));
+    let verdict = lists::update(&registry.view, pin, row, RowTerms::default());
+    assert_eq!(verdict.outdated, ["spouse"]);
+    assert!(verdict.changed.is_empty());
 }

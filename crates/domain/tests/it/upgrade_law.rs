@@ -2,11 +2,12 @@
 //! names, and no repair makes a record say less.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use banyan_domain::civil::household_number;
 use banyan_domain::legacy::Repair;
 use banyan_domain::{
-    FIELDS, FieldValue, Link, LinkEnding, PersonData, PersonField, PersonId, PersonVersion,
+    CommandName, FIELDS, FieldValue, Link, PersonData, PersonField, PersonId, PersonVersion,
     RelatedPerson, RelationshipRole, VersionNumber, View,
 };
 
@@ -55,6 +56,7 @@ pub(crate) fn check(
         let has_head = home.is_some_and(|household| household.head().is_some());
         let records = new.all_records().flat_map(|id| after.version(id).unwrap());
         let links = Vec::from_iter(records.flat_map(|record| record.links.to_vec()));
+        let old = without_stale_pin(before, old);
         let is_lost = |field: &PersonField| is_poorer(*field, &old, &new, &links, has_head);
         if let Some(field) = FIELDS.iter().map(|info| info.field).find(is_lost) {
             return fail(format!("{field:?} says less than before"));
@@ -66,6 +68,36 @@ pub(crate) fn check(
         }
     }
     Ok(counts)
+}
+
+/// Removes a spouse's PIN that no source has stated. Below level 4, a marriage or the annulment of
+/// a death copied the PIN from the link, and it stayed when a parting or a void took the link back.
+fn without_stale_pin(view: &impl View, mut record: PersonVersion) -> PersonVersion {
+    let pin_in = |version: &PersonVersion| version.data.spouse.as_ref()?.pin;
+    let Some(pin) = pin_in(&record) else {
+        return record;
+    };
+    let first = (1..=record.version.get())
+        .flat_map(|number| {
+            view.version_at(record.person, VersionNumber(number))
+                .unwrap()
+        })
+        .find(|version| pin_in(version) == Some(pin))
+        .unwrap();
+    let is_copied = first.entered.is_none()
+        && matches!(
+            first.provenance.command,
+            CommandName::RegisterMarriage | CommandName::AnnulDeath
+        );
+    let holder = view.person_by_pin(&pin).unwrap();
+    let is_to_holder = |link: &&Link| {
+        link.tie == RelationshipRole::Spouse
+            && (link.pin == Some(pin) || Some(link.person) == holder)
+    };
+    if is_copied && record.links.iter().filter(is_to_holder).all(Link::is_void) {
+        Arc::make_mut(&mut record.data).spouse.as_mut().unwrap().pin = None;
+    }
+    record
 }
 
 /// What the changes page allows each repair.
@@ -86,16 +118,17 @@ fn may_change(repair: Repair, field: PersonField, from: &PersonData, to: &Person
             Repair::MergeCompleted | Repair::ChangeRestored => true,
             Repair::FamilyLinked
             | Repair::FamilyDerived
+            | Repair::RelativeRelinked
             | Repair::LimitLifted
             | Repair::WaitingMemberSettled
             | Repair::FamilyRechecked => is_family,
             Repair::VoidRequested | Repair::HouseholdNumberRestored => false,
             Repair::HouseholdNumberKept => field == Household,
-            Repair::NationalityRestored => match (old, new) {
+            Repair::RelativeRestored => match (old, new) {
                 (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
-                    let nationality = None;
                     *old == RelatedPerson {
-                        nationality,
+                        cmnd: old.cmnd.and(new.cmnd),
+                        nationality: old.nationality.and(new.nationality),
                         ..new.clone()
                     }
                 }
@@ -116,19 +149,7 @@ fn is_poorer(
     let has_ended = |tie| links.iter().any(|link| link.tie == tie && !link.holds());
     match (old.data.value(field), new.data.value(field)) {
         (FieldValue::Relative(Some(old)), FieldValue::Relative(Some(new))) => {
-            // A parent's merge wrote a nationality that nobody had entered for the child.
-            let is_moved = |link: &Link| {
-                link.tie == RelationshipRole::Parent
-                    && link.ended.iter().any(|end| end.how == LinkEnding::Moved)
-            };
-            let is_parent = matches!(field, PersonField::Father | PersonField::Mother);
-            let entered = RelatedPerson {
-                nationality: old
-                    .nationality
-                    .filter(|_| !(is_parent && links.iter().any(is_moved))),
-                ..old.clone()
-            };
-            lacks_detail(&entered, new)
+            lacks_detail(old, new)
         }
         (FieldValue::Household(Some(old)), FieldValue::Household(Some(new))) => {
             old.number().is_some() && new.number().is_none()

@@ -208,7 +208,10 @@ impl Village {
         };
         // The first one is wrong again.
         for _ in 0..2 {
-            let group = self.rng.random_range(1..=4);
+            let mut group = self.rng.random_range(1..=4);
+            if group == self.people[person].facts.blood_group {
+                group = group % 4 + 1;
+            }
             let entered = |data: &mut v1::PersonData| data.blood_group = group;
             if self.correct(offices, person, entered).await? {
                 self.people[person].facts.blood_group = group;

@@ -65,7 +65,7 @@ pub fn known(command: &v1::Command, pin: &str, version: u32) -> Option<Known> {
     })
 }
 
-/// Adds a blood group to a record, or changes it: `step` chooses which.
+/// Adds a blood group to a record, or changes it: `step` chooses which, but never the same one.
 pub fn correction(person: &Known, seed: u64, index: u64, step: u32) -> v1::Command {
     let groups = [
         v1::BloodGroup::A,
@@ -74,7 +74,12 @@ pub fn correction(person: &Known, seed: u64, index: u64, step: u32) -> v1::Comma
         v1::BloodGroup::O,
     ];
     let mut data = person.data.clone();
-    data.blood_group = groups[step as usize % groups.len()].into();
+    let mut others = groups
+        .into_iter()
+        .cycle()
+        .skip(step as usize % groups.len());
+    let group = others.find(|group| *group != person.data.blood_group());
+    data.blood_group = group.unwrap_or_default().into();
     let corrected = Kind::CorrectPerson(Box::new(v1::CorrectPerson {
         pin: person.pin.clone(),
         expected_version: person.version,

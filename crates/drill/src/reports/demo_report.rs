@@ -273,19 +273,19 @@ impl Drill {
             row(
                 "acknowledged writes",
                 format!(
-                    "{} ({} meanwhile)",
+                    "{} ({} during the fault)",
                     self.acknowledged_writes, self.acknowledged_while_down
                 ),
             ),
             row(
                 "writes retried",
                 format!(
-                    "{} after no response, {} on purpose",
+                    "{} after no response, {} after the drill discarded the response",
                     self.retried, self.answers_discarded
                 ),
             ),
             row(
-                "provincial reads meanwhile",
+                "provincial reads in outage",
                 format!(
                     "{}, {} failed",
                     self.provincial_reads_while_down, self.provincial_reads_failed_while_down

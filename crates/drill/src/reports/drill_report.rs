@@ -10,7 +10,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde::{Deserialize, Serialize};
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
@@ -212,7 +212,7 @@ impl DrillReport {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width";
                     title { (title) }
-                    style { (PreEscaped(STYLE)) }
+                    style { (Html::from_already_escaped_const(STYLE)) }
                 }
                 body {
                     header {
@@ -222,7 +222,7 @@ impl DrillReport {
                     }
                     (self.broken_promises())
                     (self.tiles())
-                    figure { (PreEscaped(picture)) }
+                    figure { (Html::from_already_escaped(picture)) }
                     (self.table())
                 }
             }
@@ -244,7 +244,7 @@ impl DrillReport {
         )
     }
 
-    fn broken_promises(&self) -> Markup {
+    fn broken_promises(&self) -> Html {
         html! {
             @if !self.broken.is_empty() {
                 ul.broken { @for promise in &self.broken { li { (promise) } } }
@@ -252,7 +252,7 @@ impl DrillReport {
         }
     }
 
-    fn tiles(&self) -> Markup {
+    fn tiles(&self) -> Html {
         let drill = &self.drill;
         let rto = drill
             .rto_ms
@@ -294,7 +294,7 @@ impl DrillReport {
         rows
     }
 
-    fn table(&self) -> Markup {
+    fn table(&self) -> Html {
         let rows = self.rows();
         html! {
             table {

@@ -76,6 +76,7 @@ impl List {
                 office: (offices.next_back()).map_or_else(String::new, |it| it.value.clone()),
                 distinct: is_distinct,
                 update: update.is_some(),
+                refer: update.is_none(),
                 reason: update.unwrap_or_default().to_owned(),
                 ..Default::default()
             },

@@ -41,6 +41,9 @@ pub(super) fn settle_outcome(
     }
     progress.queried += u64::from(outcome.row.as_ref().is_some_and(|it| it.queried));
     match &outcome.result {
+        Some(v1::outcome::Result::Accepted(_)) if outcome.row.iter().any(|it| it.referred) => {
+            progress.referred += 1;
+        }
         Some(v1::outcome::Result::Accepted(accepted))
             if accepted
                 .findings

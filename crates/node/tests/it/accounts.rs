@@ -24,6 +24,37 @@ fn officer(id: &str, role: &str, subject: &str) -> Value {
 }
 
 #[test]
+fn the_audit_trail_names_the_entry_that_was_changed() {
+    let api = start();
+    let steps = [(false, ""), (true, ""), (false, ""), (false, "an")];
+    for (version, (suspended, subject)) in (0..).zip(steps) {
+        let entry = with(
+            officer("an", "planner", subject),
+            json!({"suspended": suspended}),
+        );
+        assert_eq!(api.entry(CENTRE, version, entry).0, 200);
+    }
+    assert_eq!(api.entry(CENTRE, 0, officer("an", "planner", "")).0, 409);
+    let of_an = |version: u32, change: &str| json!({"kind": "officer", "id": "an", "version": version, "change": change});
+    let expected = [
+        Value::Null,
+        of_an(4, "edited"),
+        of_an(3, "restored"),
+        of_an(2, "suspended"),
+        of_an(1, "added"),
+        json!({"kind": "organisation", "id": "c06", "version": 1, "change": "added"}),
+    ];
+    for limit in [2, 100] {
+        let filter = json!({"command": "ChangeDirectory", "limit": limit});
+        let records = api.pages(AUDITOR, "/audit/list", filter);
+        assert_eq!(
+            Vec::from_iter(records.iter().map(|it| it["entry"].clone())),
+            expected
+        );
+    }
+}
+
+#[test]
 fn a_privileged_or_changed_sign_in_waits_for_a_second_officer() {
     let api = start();
     // The subject in force, and the pending one.

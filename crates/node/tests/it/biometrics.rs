@@ -99,7 +99,25 @@ fn one_person_one_card([first, second, stranger]: [Vec<CardImage>; 3]) -> Bureau
     assert_refused(bureau.step(&holder, Deliver), CardRule::ReviewOpen);
     bureau.step(&holder, Clear).unwrap();
     bureau.step(&holder, Deliver).unwrap();
+    assert_holder_checks_are_logged(&bureau);
     bureau
+}
+
+/// The leader has logged a stranger's attempt and a visit without fingers.
+fn assert_holder_checks_are_logged(bureau: &Bureau) {
+    let leader = bureau.cluster.nodes[0].as_ref().unwrap();
+    let journal = leader.stores().journal.read_access(1, 1_000).unwrap();
+    let checks = journal
+        .into_iter()
+        .map(|it| StoredAccess::decode(it.bytes).unwrap())
+        .filter(|it| it.method == "VerifyCardHolder" && it.is_read())
+        .map(|it| (it.person_ids, it.checked.len(), it.mismatch));
+    // The journal may have pruned earlier checks.
+    let checks = Vec::from_iter(checks);
+    assert!(
+        checks.ends_with(&[(vec![1], 1, true), (vec![1], 0, false)]),
+        "{checks:?}"
+    );
 }
 
 #[test]
@@ -126,12 +144,19 @@ fn other_fingers_and_a_confirmed_duplicate_stop_the_persons_next_file() {
     bureau.apply(&holder, FirstIssue, &six_fingers(1, 1));
     assert_eq!(bureau.findings(&holder), []);
     bureau.apply(&alias, FirstIssue, &six_fingers(1, 2));
-    assert_eq!(bureau.findings(&alias), [(Duplicate, holder)]);
+    assert_eq!(bureau.findings(&alias), [(Duplicate, holder.clone())]);
     let first = bureau.step(&alias, Withdraw).unwrap().card;
     bureau.decide(&alias, Confirm).unwrap();
+    assert_eq!(bureau.duplicate_tasks(bureau.registrar()), [""]);
+    assert_eq!(
+        bureau.duplicate_tasks(bureau.cluster.pki.centre()),
+        [holder]
+    );
 
     bureau.apply(&alias, FirstIssue, &six_fingers(2, 1));
     assert_eq!(bureau.findings(&alias), [(Mismatch, alias.clone())]);
+    assert_eq!(bureau.file(&alias).screening(), v1::Screening::Review);
+    assert_refused(bureau.step(&alias, Approve), CardRule::ReviewOpen);
     bureau.step(&alias, Clear).unwrap();
     let file = bureau.file(&alias);
     assert_eq!(

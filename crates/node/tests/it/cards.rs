@@ -153,3 +153,60 @@ fn images_are_validated_stored_before_their_capture_logged_and_collected() {
         [("GetCardImages".into(), "review".into(), vec![1])]
     );
 }
+
+#[test]
+fn a_returned_file_keeps_the_images_that_are_not_replaced() {
+    let (config, _sites) = image_store();
+    let cluster = TestCluster::start_unformed(3, &config).formed();
+    cluster.run(async {
+        let mut registry = cluster.centre(0).await;
+        let mut cards = CardsClient::new(cluster.channel(0, cluster.pki.centre()).await);
+        let pin = accepted_pins(&mut registry, 1, [people::birth(1, HA_NOI)])
+            .await
+            .remove(0);
+        let mut submit = async |key, step| {
+            let response = registry
+                .submit(people::submission(key, command("C06", "1", step)))
+                .await?;
+            Ok(accepted(response.into_inner().outcome.unwrap()).unwrap())
+        };
+        let apply = v1::CardCommand {
+            ground: CardGround::FirstIssue.into(),
+            ..step(&pin, CardStep::Apply)
+        };
+        let card = submit(10, apply).await.unwrap().card;
+        let put = |round, images: &[v1::CardImage]| v1::PutCardImagesRequest {
+            card,
+            round,
+            images: images.to_vec(),
+        };
+        let captured = |round, images: &[v1::CardImage]| v1::CardCommand {
+            card,
+            capture: Some(capture(round, images)),
+            ..step(&pin, CardStep::Capture)
+        };
+        let mut images = generated(1);
+        cards.put_card_images(put(1, &images)).await.unwrap();
+        submit(11, captured(1, &images)).await.unwrap();
+        let returned = v1::CardCommand {
+            reason: "blurred".into(),
+            ..step(&pin, CardStep::Return)
+        };
+        submit(12, returned).await.unwrap();
+
+        images[13].content = [&images[13].content[..], &[7]].concat().into();
+        assert_eq!(
+            code(submit(13, captured(2, &images)).await),
+            Some(Code::ImageNotStored)
+        );
+        cards.put_card_images(put(2, &images[13..])).await.unwrap();
+        submit(13, captured(2, &images)).await.unwrap();
+        let get = v1::GetCardImagesRequest {
+            card,
+            ..Default::default()
+        };
+        let stored = cards.get_card_images(get).await.unwrap().into_inner();
+        assert_eq!((stored.round, stored.images.len()), (2, 14));
+        assert_eq!(stored.images[..13], images[..13]);
+    });
+}

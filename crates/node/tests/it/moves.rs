@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::api::{Api, CENTRE, WARD, data, day, ha_noi, vinh};
+use super::api::{Api, CENTRE, WARD, data, day, ha_noi, vinh, with};
 
 const HOME: &str = "home/registrar/01";
 const STRANGER: &str = "stranger/registrar/42";
@@ -54,6 +54,39 @@ fn only_its_wards_see_a_request_and_a_cursor_outlives_its_answer() {
 }
 
 #[test]
+fn the_old_ward_lists_who_has_left_it_for_good() {
+    let api = Api::start(1, "");
+    let terms = [json!({}), json!({"until": day(90)}), json!({}), json!({})];
+    let mut pins = Vec::new();
+    for (term, number) in terms.into_iter().zip(1..) {
+        let pin = api.person(data("Tí", &format!("198{number}-01-01"), "male", &ha_noi()));
+        let request =
+            json!({"members": [{"pin": pin}], "place": vinh(), "date": day(0), "consented": true});
+        api.accepts(WARD, "request_move", with(request, term));
+        let answer = if number == 3 {
+            "refuse_move"
+        } else {
+            "confirm_move"
+        };
+        api.accepts(
+            HOME,
+            answer,
+            json!({"pin": pin, "number": number, "reason": "Checked"}),
+        );
+        pins.push(pin);
+    }
+    let departed = |who| api.ok(who, "/moves/list", &json!({"list": "departed"}));
+    let page = departed(HOME);
+    assert_eq!(page["total"], 2);
+    for (row, pin) in [&pins[3], &pins[0]].into_iter().enumerate() {
+        assert_eq!(page["moves"][row]["movers"][0]["pin"], pin.as_str());
+    }
+    for who in [WARD, STRANGER] {
+        assert_eq!(departed(who)["moves"], json!([]), "{who}");
+    }
+}
+
+#[test]
 fn the_lists_of_several_wards_are_merged_by_time() {
     let api = Api::start(1, "");
     let other = json!({"province": "01", "ward": "00001"});
@@ -88,4 +121,23 @@ fn the_lists_of_several_wards_are_merged_by_time() {
     assert_eq!(numbers(HOME, 4), [4, 5]);
     assert_eq!(numbers(STRANGER, 0), [3]);
     assert_eq!(numbers(CENTRE, 2), [2, 3, 4, 5]);
+}
+
+#[test]
+fn a_dry_run_says_whether_the_request_stays_open() {
+    let api = Api::start(1, "");
+    let pin = api.person(data("Tí", "1980-01-01", "male", &ha_noi()));
+    let waits = || {
+        let request =
+            json!({"members": [{"pin": pin}], "place": vinh(), "date": day(0), "consented": true});
+        let request = with(
+            api.submission("request_move", request),
+            json!({"dry_run": true}),
+        );
+        api.ok(WARD, "/commands", &request)["effects"]["move_waits"] == true
+    };
+    assert!(waits());
+    let absence = json!({"pin": pin, "absence": "moving", "place": vinh(), "from": day(-1), "until": day(30)});
+    api.accepts(HOME, "register_stay", absence);
+    assert!(!waits());
 }

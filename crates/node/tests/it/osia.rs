@@ -57,6 +57,7 @@ async fn grant(cluster: &TestCluster, purpose: v1::Purpose) {
         let change = v1::ChangeDirectory {
             entry: Some(entry),
             expected_version: 0,
+            ..Default::default()
         };
         decision(
             v1::LegalBasis::LocalGovernment,

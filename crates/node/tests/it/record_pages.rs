@@ -6,29 +6,7 @@ use serde_json::{Value, json};
 
 use super::api::{Api, CENTRE, SECOND, WARD, data, day, ha_noi, name, vinh, with};
 use super::cards::image_store;
-
-#[track_caller]
-fn page(api: &Api, path: &str) -> String {
-    let page = api.raw(
-        0,
-        WARD,
-        &format!("GET /console/{path}"),
-        "Accept-Language: en\r\n",
-        "",
-    );
-    assert!(page.starts_with("HTTP/1.1 200"), "{path}: {page}");
-    page
-}
-
-fn post(api: &Api, who: &str, path: &str, form: &str) -> String {
-    api.raw(
-        0,
-        who,
-        &format!("POST /console/{path}"),
-        "Origin: https://node\r\n",
-        form,
-    )
-}
+use super::console::{page, post};
 
 fn man(api: &Api) -> String {
     api.person(data("Ba", "1990-02-03", "male", &vinh()))
@@ -72,12 +50,12 @@ fn a_history_names_the_spouse_and_marks_events_of_relatives() {
             .to_string()
             .contains("LINKED_AFTER_DEATH")
     );
-    assert!(!page(&api, "persons/1").contains("Tạ Đình Ba · 040090000777"));
+    assert!(!page(&api, WARD, "persons/1").contains("Tạ Đình Ba · 040090000777"));
     let home = json!({"pin": wife, "place": with(vinh(), json!({"detail": "Số 2"})),
         "date": day(0), "consented": true});
     api.accepts(CENTRE, "register_household", home);
 
-    let history = page(&api, "persons/1/history");
+    let history = page(&api, WARD, "persons/1/history");
     for text in [
         "Linked by a relative’s form",
         "Spouse · Tạ Đình Ba · 040090000777",
@@ -88,7 +66,7 @@ fn a_history_names_the_spouse_and_marks_events_of_relatives() {
         assert!(history.contains(text), "{text}");
     }
     assert!(!history.contains("<del>Spouse</del>"));
-    assert!(page(&api, "persons/2/history").contains("<h2>Death registration"));
+    assert!(page(&api, WARD, "persons/2/history").contains("<h2>Death registration"));
 }
 
 #[test]
@@ -108,7 +86,7 @@ fn an_office_keeps_its_scans_when_the_person_moves_away() {
     let home = json!({"pin": pin, "place": with(ha_noi(), json!({"detail": "Số 2"})),
         "date": day(0), "consented": true});
     api.accepts(CENTRE, "register_household", home);
-    let scans = page(&api, "scans/1/1");
+    let scans = page(&api, WARD, "scans/1/1");
     assert!(scans.contains(stored["id"].as_str().unwrap()) && scans.contains("cannot add any"));
     for (who, version) in [(WARD, 2), ("stranger/registrar/42", 1)] {
         let line = format!("GET /console/scans/1/{version}");
@@ -120,7 +98,7 @@ fn an_office_keeps_its_scans_when_the_person_moves_away() {
 fn annulling_a_card_holders_death_gives_the_ward_a_task() {
     let api = Api::start(1, "");
     let pin = man(&api);
-    let has_task = || page(&api, "tasks").contains("apply for a new card");
+    let has_task = || page(&api, WARD, "tasks").contains("apply for a new card");
     let step = |version: u32| json!({"pin": pin, "expected_version": version, "reason": "Test"});
     dies(&api, &pin);
     api.accepts(SECOND, "annul_death", step(2));
@@ -129,7 +107,7 @@ fn annulling_a_card_holders_death_gives_the_ward_a_task() {
     dies(&api, &pin);
     api.accepts(SECOND, "annul_death", step(4));
     assert!(has_task());
-    assert!(page(&api, "persons/1/correct").contains("I have told the person"));
+    assert!(page(&api, WARD, "persons/1/correct").contains("I have told the person"));
     let same = json!({"data": data("Ba", "1990-02-03", "male", &vinh())});
     api.accepts(WARD, "correct_person", with(step(5), same));
     assert!(!has_task());
@@ -145,11 +123,7 @@ fn a_merged_records_card_is_flagged_when_scanned_and_goes_back_when_parted() {
     let versions = json!({"expected_version": 2, "other_version": 2});
     api.accepts(SECOND, "merge_records", with(pair.clone(), versions));
     let scan = format!("query={closed}||Tạ+Đình+Ba|03021990|Nam|Vinh|04052024");
-    let redirect = post(&api, WARD, "counter", &scan);
-    let verdict = redirect
-        .lines()
-        .find_map(|it| it.strip_prefix("location: /console/"));
-    assert!(page(&api, verdict.unwrap()).contains("or its record was merged"));
+    assert!(post(&api, WARD, "counter", &scan).contains("or its record was merged"));
 
     let part = api.submission("part_records", with(pair, json!({"other_pin": "R2"})));
     let review = api.ok(CENTRE, "/commands", &with(part, json!({"dry_run": true})));
@@ -163,6 +137,28 @@ fn a_merged_records_card_is_flagged_when_scanned_and_goes_back_when_parted() {
 #[test]
 fn the_task_list_answers_a_post() {
     let api = Api::start(1, "");
-    let tasks = post(&api, WARD, "tasks", "");
-    assert!(matches!(&tasks[9..12], "200" | "303"), "{tasks}");
+    assert!(post(&api, WARD, "tasks", "").contains("Tasks"));
+}
+
+#[test]
+fn the_review_of_a_relations_correction_shows_the_old_and_the_new_one() {
+    let api = Api::start(1, "");
+    let head = man(&api);
+    let member = api.person(data("An", "1991-03-04", "male", &vinh()));
+    let members = json!([{"pin": member, "relation": "co_tenant"}]);
+    let home = with(vinh(), json!({"detail": "1 Thử"}));
+    let household = json!({"pin": head, "members": members, "place": home, "date": day(-1),
+        "consented": true});
+    api.accepts(CENTRE, "register_household", household);
+    let record = api.ok(CENTRE, "/persons/get", &json!({"pin": member}))["person"].take();
+    let step = json!({"pin": member, "expected_version": record["version"],
+        "data": record["data"], "relation": "sibling", "reason": "Test"});
+    let request = api.submission("correct_person", step);
+    let review = api.ok(
+        CENTRE,
+        "/commands",
+        &with(request, json!({"dry_run": true})),
+    );
+    let expected = json!({"before": "co_tenant", "after": "sibling"});
+    assert_eq!(review["effects"]["households"][0]["corrected"], expected);
 }

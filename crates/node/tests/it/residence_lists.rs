@@ -3,8 +3,9 @@
 use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{
-    AmendStay, FindPersonsRequest, GetPersonsRequest, NotifyStay, Passport, RegisterStay,
-    ScanPersonsRequest, ScanPersonsResponse, StayFilter, StayGuest, SubmitRequest, UnitChange,
+    AmendStay, FindPersonsRequest, GetPersonsRequest, GetResidenceRequest, NotifyStay, Passport,
+    RegisterStay, ScanPersonsRequest, ScanPersonsResponse, StayFilter, StayGuest, SubmitRequest,
+    UnitChange,
 };
 
 use super::cluster::TestCluster;
@@ -83,6 +84,21 @@ fn the_register_lists_the_stays_of_a_day_and_only_names_a_lapsed_tenant() {
         assert!(data.name.is_some() && data.permanent_residence.is_none());
         assert_eq!(lapsed.stays[0].place.as_ref().unwrap().province, HA_NOI);
         assert_eq!(lapsed.stays[0].until, Some(date(2024, 6, 30)));
+
+        // For a renewal, the office reads that one stay, and nothing else of the residence.
+        let asked = |lapsed_stay| GetResidenceRequest {
+            pin: pins[0].clone(),
+            lapsed_stay,
+            ..GetResidenceRequest::default()
+        };
+        office.get_residence(asked(false)).await.unwrap_err();
+        let found = office.get_residence(asked(true)).await.unwrap();
+        let found = found.into_inner().residence.unwrap();
+        assert_eq!(found.temporary.as_ref(), lapsed.stays.first());
+        assert!(found.permanent.is_none() && found.current.is_none() && found.stays.is_empty());
+        let stranger = cluster.pki.registrar("registrar@ha-tinh", "42");
+        let mut stranger = cluster.registry(0, stranger).await;
+        stranger.get_residence(asked(true)).await.unwrap_err();
 
         // The tenant lives at home again, which the office of the stay does not learn.
         for (mut client, province) in [(centre, Some(NGHE_AN)), (office, None)] {

@@ -116,6 +116,7 @@ fn commands(own: &str) -> Vec<(&'static str, Value)> {
         ("request_revert", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
         ("withdraw_revert", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
         ("revert_event", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
+        ("correct_document", json!({"pin": ADULT, "version": 2, "reason": "Test"})),
         ("marry_foreigner", foreigner.clone()),
         ("recognise_foreign_parent", with(foreigner, json!({"sex": "male"}))),
         ("end_named_marriage", json!({"pin": ADULT, "spouse": {"given": "Lee"}, "date": DAY, "how": "divorce"})),

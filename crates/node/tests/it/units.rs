@@ -5,7 +5,7 @@ use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::outcome::Result as Verdict;
 use banyan_wire::v1::{
     Command, CountResidentsRequest, DocumentKind, GetUnitsRequest, LegalBasis, ListReformsRequest,
-    ReformUnits, ScanPersonsRequest, UnitChange, WrittenPlace,
+    ReformUnits, ScanPersonsRequest, SubmitRequest, UnitChange, WrittenPlace,
 };
 
 use super::cluster::TestCluster;
@@ -96,6 +96,52 @@ fn two_provinces_become_one_and_their_people_are_found_in_it() {
         let paper = reforms[0].provenance.as_ref().unwrap().document.as_ref();
         assert_eq!((reforms.len(), reforms[0].number), (1, 1));
         assert_eq!(paper.unwrap().number, "202/2025/QH15");
+    });
+}
+
+#[test]
+fn a_dry_run_names_the_old_units_counts_their_residents_and_finds_a_taken_name() {
+    let cluster = TestCluster::start(1);
+    cluster.run(async {
+        let mut centre = cluster.centre(0).await;
+        let forms = [people::register(1, NGHE_AN), people::register(2, HA_NOI)];
+        accepted_pins(&mut centre, 1, forms).await;
+        let mut effects_of = async |command| {
+            let request = SubmitRequest {
+                dry_run: true,
+                ..people::submission(3, command)
+            };
+            let answer = centre.submit(request).await.unwrap().into_inner();
+            let Some(Verdict::Accepted(accepted)) = answer.outcome.unwrap().result else {
+                panic!("the dry run was refused")
+            };
+            accepted.effects.unwrap()
+        };
+
+        let merged = effects_of(merger()).await;
+        assert_eq!((merged.units.len(), merged.residents), (2, 2));
+        let ended = merged
+            .units
+            .iter()
+            .find(|it| it.before != it.after)
+            .unwrap();
+        let before = ended.before.as_ref().unwrap();
+        assert_eq!([&before.unit, &before.name], [NGHE_AN, "Nghệ An"]);
+        assert_eq!(ended.residents, 1);
+        assert!(merged.units.iter().all(|it| it.namesakes.is_empty()));
+
+        // Phúc Xá (00001) is a ward of Hà Nội, like 00004 and unlike 16663.
+        for (ward, namesakes) in [("00004", vec!["00001"]), ("16663", Vec::new())] {
+            let renamed = effects_of(reform(UnitChange {
+                unit: ward.to_owned(),
+                name: "Phường Phúc Xá".to_owned(),
+                heir_of: vec![ward.to_owned()],
+                ..UnitChange::default()
+            }))
+            .await;
+            let found = renamed.units[0].namesakes.iter().map(|it| it.unit.as_str());
+            assert_eq!(Vec::from_iter(found), namesakes);
+        }
     });
 }
 

@@ -1,7 +1,8 @@
 //! The warning of a dry run whose certificate another event already cites.
 
+use banyan_wire::v1::command::Kind;
 use banyan_wire::v1::outcome::Result as Verdict;
-use banyan_wire::v1::{Command, SubmitRequest};
+use banyan_wire::v1::{Command, CorrectDocument, DocumentKind, LegalBasis, SubmitRequest};
 
 use super::cluster::TestCluster;
 use super::many::accepted_pins;
@@ -38,7 +39,18 @@ fn a_death_certificate_is_used_in_its_year_until_the_death_is_taken_back() {
         other_year.document.as_mut().unwrap().issued = Some(date(2026, 2, 2));
         assert!(!warns(&cluster, other_year).await);
 
-        accepted_pins(&mut centre, 4, [people::returned(4, &pins[0], 2)]).await;
+        let correction = Kind::CorrectDocument(Box::new(CorrectDocument {
+            pin: pins[0].clone(),
+            version: 2,
+            reason: "mistyped".to_owned(),
+        }));
+        let document = (DocumentKind::Other, "GCT-8".to_owned());
+        let correction = people::undated("HQ-01", LegalBasis::Correction, document, correction);
+        accepted_pins(&mut registrar, 5, [correction]).await;
         assert!(!warns(&cluster, death(7, &pins[1])).await);
+        assert!(warns(&cluster, death(8, &pins[1])).await);
+
+        accepted_pins(&mut centre, 4, [people::returned(4, &pins[0], 3)]).await;
+        assert!(!warns(&cluster, death(8, &pins[1])).await);
     });
 }

@@ -10,6 +10,7 @@ use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::api::{AUDITOR, Api, BANK, CENTRE, SECOND, WARD, data, day, ha_noi, name, vinh, with};
+use super::console::page;
 
 const HUSBAND: &str = "citizen-1/citizen/-";
 const WIFE: &str = "citizen-2/citizen/-";
@@ -43,16 +44,6 @@ fn couple(delay_days: u32, terms: Value) -> (Api, [String; 2]) {
 fn leaving(api: &Api, her: &str) -> Value {
     let household = json!({"pin": her, "place": home(ha_noi()), "date": day(0), "consented": true});
     api.submission("register_household", household)
-}
-
-fn page(api: &Api, who: &str, path: &str) -> String {
-    let line = format!("GET /console/{path}");
-    let text = api.raw(0, who, &line, "Accept-Language: en\r\n", "");
-    if let Some((_, rest)) = text.split_once("\r\nlocation: /console/") {
-        return page(api, who, rest.lines().next().unwrap());
-    }
-    assert!(text.starts_with("HTTP/1.1 200"), "{path}: {text}");
-    text
 }
 
 /// Stores a record as an earlier release did.
@@ -368,4 +359,16 @@ fn the_portal_names_the_fields_that_an_agency_has_received() {
     api.accesses("citizen-1/citizen/-", json!({}));
     let text = page(&api, "citizen-1/citizen/-", "me/accesses");
     assert!(text.contains("Released: Date of birth</p>"), "{text}");
+}
+
+#[test]
+fn own_visits_are_listed_only_on_request() {
+    let (api, [him, _]) = couple(0, json!(null));
+    for who in [WARD, HUSBAND, HUSBAND, HUSBAND] {
+        api.ok(who, "/persons/get", &json!({"pin": him}));
+    }
+    let own = api.accesses(HUSBAND, json!({"principal": "citizen-1"}));
+    assert_eq!(own.len(), 3);
+    let first = api.ok(HUSBAND, "/access/list", &json!({"limit": 1}));
+    assert_eq!(first["records"][0]["principal"], "vinh");
 }

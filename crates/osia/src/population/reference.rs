@@ -1,5 +1,6 @@
 //! The reference identity. Defining it registers the person or corrects the record.
 
+use banyan_wire::errors::Code;
 use banyan_wire::person::{person_data_from_wire, person_data_to_wire};
 use banyan_wire::v1::{self, LegalBasis, command::Kind};
 
@@ -89,15 +90,14 @@ async fn correct(request: &Request, record: &v1::PersonVersion, identity: &Ident
             relation: 0,
             relation_text: String::new(),
         };
-        request
-            .submit(
-                "correct",
-                request.command(
-                    LegalBasis::Correction,
-                    Kind::CorrectPerson(Box::new(correction)),
-                )?,
-            )
-            .await?;
+        let kind = Kind::CorrectPerson(Box::new(correction));
+        let command = request.command(LegalBasis::Correction, kind)?;
+        // The identity may differ from the record only in what the registry derives.
+        if let Err(error) = request.submit("correct", command).await
+            && !error.is(Code::NothingToChange)
+        {
+            return Err(error);
+        }
     }
     Ok(())
 }

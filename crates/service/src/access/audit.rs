@@ -8,9 +8,11 @@ use std::ops::{Range, RangeInclusive};
 
 use banyan_domain::{AuditRecord, Decision, PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
+use banyan_wire::person::document_to_wire;
 use banyan_wire::v1::{AuditEntry, ErrorDetail, ListAuditRequest, ListAuditResponse};
 use tokio::time::Instant;
 
+use super::changed_entries::ChangedEntries;
 use super::query::{self, LIMIT_DEFAULT, LIMIT_MAX};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::validation::Faults;
@@ -90,7 +92,17 @@ pub(crate) async fn list_audit(
 
 impl Scan {
     fn page(&self, view: &ReadView) -> Result<(ListAuditResponse, Vec<PersonId>), ViewFault> {
-        let (mut page, mut shown) = (ListAuditResponse::default(), Vec::new());
+        let (found, cursor) = self.records(view)?;
+        let shown = found.iter().filter_map(|it| it.person).collect();
+        let changes = ChangedEntries::of(view, &found)?;
+        let records = found.into_iter().map(|it| entry(view, &changes, it));
+        let records = records.collect::<Result<_, _>>()?;
+        Ok((ListAuditResponse { records, cursor }, shown))
+    }
+
+    /// The records of the page, and its cursor.
+    fn records(&self, view: &ReadView) -> Result<(Vec<AuditRecord>, String), ViewFault> {
+        let (mut found, mut cursor) = (Vec::new(), String::new());
         let versions = self.versions(view)?;
         let indexed_from = view.counters()?.opening.map(|it| it.log_index);
         let indexed_from = indexed_from.filter(|_| !self.persons.is_empty());
@@ -99,7 +111,7 @@ impl Scan {
             .start
             .max(versions.first().map_or(0, |it| it.position.index));
         let mut before = self.before.min((indexes.end, 0));
-        while before > (floor, 0) && page.cursor.is_empty() {
+        while before > (floor, 0) && cursor.is_empty() {
             let last = before.0 - u64::from(before.1 == 0);
             let from = match indexed_from.filter(|first| last >= *first) {
                 Some(first) => {
@@ -132,22 +144,21 @@ impl Scan {
                 .rev()
                 .filter(|it| self.matches(it))
             {
-                if page.records.len() == self.limit {
-                    page.cursor = query::format_cursor([
+                if found.len() == self.limit {
+                    cursor = query::format_cursor([
                         record.position.index,
                         u64::from(record.ordinal) + 1,
                     ]);
-                    return Ok((page, shown));
+                    return Ok((found, cursor));
                 }
-                shown.extend(record.person);
-                page.records.push(entry(view, record)?);
+                found.push(record);
             }
             before = from;
             if Instant::now() > self.deadline {
-                page.cursor = query::format_cursor([before.0, 0]);
+                cursor = query::format_cursor([before.0, 0]);
             }
         }
-        Ok((page, shown))
+        Ok((found, cursor))
     }
 
     /// The versions of the persons, in log order, each as the record of a command of its own.
@@ -161,6 +172,7 @@ impl Scan {
                     ordinal: (1 << 31) + records.len() as u32,
                     actor: it.provenance.actor,
                     office: it.provenance.office,
+                    document: None,
                     command: it.provenance.command,
                     decision: Decision::Accepted,
                     person: Some(it.person),
@@ -246,12 +258,17 @@ fn decided(
     Ok(records)
 }
 
-fn entry(view: &ReadView, record: AuditRecord) -> Result<AuditEntry, ViewFault> {
+fn entry(
+    view: &ReadView,
+    changes: &ChangedEntries,
+    record: AuditRecord,
+) -> Result<AuditEntry, ViewFault> {
     let made = record.person.zip(record.version);
     let made = made.map_or(Ok(None), |(person, version)| {
         view.version_at(person, version)
     })?;
     Ok(AuditEntry {
+        entry: changes.get(view, &record)?,
         indirect: made.is_some_and(|it| match it.entered {
             Some(entered) => entered.is_derived,
             None => {
@@ -263,6 +280,7 @@ fn entry(view: &ReadView, record: AuditRecord) -> Result<AuditEntry, ViewFault> 
         principal: record.actor.principal.as_str().to_owned(),
         role: record.actor.role.word().to_owned(),
         office: record.office.as_str().to_owned(),
+        document: record.document.as_ref().map(document_to_wire),
         command: record.command.to_string(),
         decision: match record.decision {
             Decision::Accepted => "accepted".to_owned(),

@@ -16,6 +16,8 @@ pub const NAMED_AS_RELATIVE: &str = "NamedAsRelative";
 
 pub(super) struct Citizen<'a> {
     pub(super) principal: &'a str,
+    /// The citizen has asked for their own reads, which would otherwise crowd out the others.
+    pub(super) wants_own: bool,
     pub(super) now_ms: i64,
     pub(super) reading: &'a ReadSnapshot,
 }
@@ -36,7 +38,10 @@ impl Citizen<'_> {
         if !record.is_read() || record.hidden_until_ms > self.now_ms {
             return Ok(None);
         }
-        if record.principal == self.principal || own.iter().any(|it| is_subject(&record, *it)) {
+        if record.principal == self.principal {
+            return Ok(self.wants_own.then_some((key, record)));
+        }
+        if own.iter().any(|it| is_subject(&record, *it)) {
             return Ok(Some((key, record)));
         }
         // An entry that appeared late would point to the purposes with that delay.

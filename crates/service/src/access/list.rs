@@ -94,6 +94,7 @@ pub(crate) async fn list_access(
         times,
         citizen: is_citizen.then(|| Citizen {
             principal: actor.principal.as_str(),
+            wants_own: request.principal == actor.principal.as_str(),
             now_ms: service.clock.now_ms(),
             reading: &reading,
         }),

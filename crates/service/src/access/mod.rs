@@ -9,6 +9,7 @@
 pub(crate) mod anchors;
 pub(crate) mod audit;
 mod chains;
+mod changed_entries;
 pub(crate) mod citizen;
 pub(crate) mod list;
 pub(crate) mod query;

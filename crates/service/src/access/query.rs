@@ -43,10 +43,13 @@ pub(super) fn admit(chains: Chains<'_>, context: &CallContext) -> Result<Permit,
 
 pub(super) fn unreadable(error: ChainError) -> ErrorDetail {
     tracing::error!(%error, "cannot read the access log");
-    ErrorDetail::new(
-        Code::AccessLogUnavailable,
-        "part of the access log cannot be read",
-    )
+    let detail = |text: &str| ErrorDetail::new(Code::AccessLogUnavailable, text);
+    match error {
+        ChainError::Corrupt(_) | ChainError::Damaged(..) => {
+            detail("part of the access log is damaged").because("access_log_damaged", &[])
+        }
+        _ => detail("part of the access log cannot be read"),
+    }
 }
 
 pub(super) fn format_cursor<const N: usize>(words: [u64; N]) -> String {

@@ -18,6 +18,7 @@ use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
 
 const VIOLATIONS_MAX: usize = 100;
+const DAMAGED: &str = "damaged";
 /// A third voter or a new leader can be slightly behind the anchors.
 const CATCH_UP_MAX: Duration = Duration::from_millis(1_500);
 const CATCH_UP_POLL: Duration = Duration::from_millis(50);
@@ -51,10 +52,17 @@ pub(crate) async fn verify_access(
             ..Default::default()
         },
     };
-    check
-        .run(context, ChainId { node, chain }, next)
-        .await
-        .map_err(unreadable)?;
+    match check.run(context, ChainId { node, chain }, next).await {
+        // The list of chains cannot be read, so the finding names none.
+        Err(ChainError::Corrupt(cause)) => {
+            tracing::error!(%cause, "a file of the access log is damaged");
+            check.page.violations.push(AccessViolation {
+                problem: DAMAGED.to_owned(),
+                ..Default::default()
+            });
+        }
+        other => other.map_err(unreadable)?,
+    }
     Ok(check.page)
 }
 
@@ -89,7 +97,14 @@ impl Check<'_> {
             let mut rest =
                 if id == resumed { next.max(1) } else { 1 }..anchor.next.max(heads.of(id).next);
             while !rest.is_empty() {
-                rest.start = self.segment(&anchor, rest.clone()).await?;
+                rest.start = match self.segment(&anchor, rest.clone()).await {
+                    // Where the next segment starts is unknown, so the rest cannot be checked.
+                    Err(ChainError::Corrupt(cause)) => {
+                        tracing::error!(%cause, "a file of the access log is damaged");
+                        self.report(id, rest.clone(), DAMAGED)
+                    }
+                    other => other?,
+                };
                 if Instant::now() > deadline || self.page.violations.len() >= VIOLATIONS_MAX {
                     self.page.cursor = query::format_cursor([id.node, id.chain, rest.start]);
                     return Ok(());

@@ -229,14 +229,24 @@ pub(crate) async fn require_images(
         Box::pin(crate::cards::biometrics::require_matching(service)).await?;
         if let CardStep::Capture(capture) = &command.step {
             let card = command.card.unwrap_or_default();
+            let file = service.read_local(|view| view.card(card))?;
+            let last = file
+                .filter(|it| it.pin == command.pin && it.next_round() == Some(capture.round))
+                .and_then(|it| it.capture);
             for (at, hash) in &capture.images {
-                needed.push((at.word(), object_name(card, capture.round, *at, hash)));
+                let name = |round| object_name(card, round, *at, hash);
+                let kept = last.as_ref().filter(|it| it.images.get(at) == Some(hash));
+                needed.push((
+                    at.word(),
+                    name(capture.round),
+                    kept.map(|it| name(it.round)),
+                ));
             }
         }
     } else if let Command::Attachment(command) = &envelope.command
         && let AttachmentStep::Attach(upload) = command.step
     {
-        needed.push(("the scan".into(), attachments::object_name(upload.id)));
+        needed.push(("the scan".into(), attachments::object_name(upload.id), None));
     }
     if needed.is_empty() {
         return Ok(());
@@ -253,16 +263,10 @@ pub(crate) async fn require_images(
     }
     let store = store(service)?;
     let mut checks = Vec::new();
-    for (subject, name) in needed {
+    for (subject, name, earlier) in needed {
         checks.push(async move {
-            match store.is_durable(&name).await {
-                Ok(true) => Ok(false),
-                // A site may have failed since the upload.
-                _ => store
-                    .repair(&name)
-                    .await
-                    .map_err(|error| store_error(&subject, &error)),
-            }
+            let stored = make_durable(store, &name, earlier.as_deref()).await;
+            stored.map_err(|error| store_error(&subject, &error))
         });
     }
     // A store that hangs must be named before the caller gives up.
@@ -274,6 +278,21 @@ pub(crate) async fn require_images(
     };
     let checked = tokio::time::timeout_at(context.deadline().0, try_join_all(checks)).await;
     checked.map_err(late)?.map(drop)
+}
+
+/// Ensures that two sites hold an object. An image that a capture keeps from the previous round is
+/// copied from its `earlier` name, so that each round owns its objects.
+async fn make_durable(store: &Objects, name: &str, earlier: Option<&str>) -> Result<(), Error> {
+    if matches!(store.is_durable(name).await, Ok(true)) {
+        return Ok(());
+    }
+    if let Some(earlier) = earlier
+        && let Ok(content) = Box::pin(store.get(earlier)).await
+    {
+        return Box::pin(store.put(name, &content)).await;
+    }
+    // A site may have failed since the upload.
+    store.repair(name).await.map(drop)
 }
 
 pub(crate) async fn get_card_images(

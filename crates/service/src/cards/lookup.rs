@@ -14,6 +14,7 @@ use banyan_wire::person::{
 };
 use banyan_wire::v1::{self, ErrorDetail};
 
+use super::as_issued::{self, Agreement};
 use super::specimens;
 use super::viewer::Viewer;
 use crate::pipeline::access_log::{Access, Logged, Purpose};
@@ -25,7 +26,7 @@ use crate::{CallContext, Service};
 /// The most files, and history entries of each, in one response.
 const FILES_MAX: usize = 20;
 const EVENTS_MAX: u32 = 100;
-const NAME_BYTES_MAX: usize = 2_048;
+const SCANNED_BYTES_MAX: usize = 2_048;
 
 fn parse(pin: &str, number: u64, purpose: &str) -> Result<(Option<Pin>, Purpose), ErrorDetail> {
     if pin.is_empty() && number == 0 {
@@ -138,7 +139,7 @@ fn history(
         .collect()
 }
 
-fn printed(
+pub(super) fn printed(
     view: &ReadView,
     card: &Card,
     approval: Approval,
@@ -210,6 +211,33 @@ fn compare_holder(
     Ok((found, false))
 }
 
+/// Notes in `status` whether the scanned details are those of a valid card. Returns whether the
+/// holder's record still has them.
+fn judge_scan(
+    view: &ReadView,
+    card: &Card,
+    scan: &v1::GetCardStatusRequest,
+    (born, issued): (Option<BirthDate>, Option<CalendarDate>),
+    status: &mut v1::GetCardStatusResponse,
+) -> Result<bool, ViewFault> {
+    let (is_known, is_current) = compare_holder(view, card, scan, born)?;
+    let printed = as_issued::compare(view, card, scan)?;
+    let agrees = is_known
+        && issued.is_none_or(|it| card.issued() == Some(it))
+        && ![printed.residence, printed.mrz].contains(&Agreement::Differs);
+    // None of these tests reads the record, so a near miss tells no more than any other.
+    let may_be_garbled =
+        may_have_lost_letters(&scan.full_name) || has_garbled_letters(&scan.residence);
+    status.scan_garbled = has_garbled_letters(&scan.full_name) || !agrees && may_be_garbled;
+    let agrees = agrees && !status.scan_garbled;
+    let has_details = !scan.full_name.is_empty() && born.is_some();
+    status.holder_matches = agrees && (has_details || printed.mrz == Agreement::Same);
+    status.holder_differs = !agrees;
+    status.residence_matches = agrees && printed.residence == Agreement::Same;
+    status.residence_unconfirmed = agrees && printed.residence == Agreement::Unconfirmed;
+    Ok(is_current)
+}
+
 pub(crate) async fn get_card_status(
     service: &Service,
     context: &CallContext,
@@ -223,9 +251,15 @@ pub(crate) async fn get_card_status(
     let born = request
         .birth_date
         .and_then(|day| faults.take_all(birth_date_from_wire(&day, "birth_date")));
-    if request.full_name.len() > NAME_BYTES_MAX {
-        let rule = format!("must have at most {NAME_BYTES_MAX} bytes");
-        faults.0.push(Fault::new("full_name", rule));
+    for (field, text) in [
+        ("full_name", &request.full_name),
+        ("residence", &request.residence),
+        ("mrz", &request.mrz),
+    ] {
+        if text.len() > SCANNED_BYTES_MAX {
+            let rule = format!("must have at most {SCANNED_BYTES_MAX} bytes");
+            faults.0.push(Fault::new(field, rule));
+        }
     }
     faults.none(())?;
     let reading = service
@@ -262,17 +296,10 @@ pub(crate) async fn get_card_status(
             validity = CardValidity::NotValid;
         }
         if validity == CardValidity::Valid {
-            let (is_known, is_current) = viewer
+            let is_current = viewer
                 .reading
-                .read(|view| compare_holder(view, &card, request, born))?;
-            let agrees = is_known && issued.is_none_or(|it| card.issued() == Some(it));
-            status.outdated = agrees && !is_current && in_area;
-            // Neither test reads the record, so a near miss tells no more than any other.
-            status.scan_garbled = has_garbled_letters(&request.full_name)
-                || !agrees && may_have_lost_letters(&request.full_name);
-            let agrees = agrees && !status.scan_garbled;
-            status.holder_matches = agrees && !request.full_name.is_empty() && born.is_some();
-            status.holder_differs = !agrees;
+                .read(|view| judge_scan(view, &card, request, (born, issued), &mut status))?;
+            status.outdated = !is_current && !status.holder_differs && in_area;
         }
         let validity = match validity {
             _ if status.holder_differs => CardValidity::NotValid,
@@ -293,7 +320,11 @@ pub(crate) async fn get_card_status(
             status.digest = card.digest.map(Vec::from).unwrap_or_default().into();
         }
     }
-    let access = Access::new("GetCardStatus", purpose, person.into_iter().collect());
+    let mut access = Access::new("GetCardStatus", purpose, person.into_iter().collect());
+    // The verdict can confirm an address to an office that may not read it.
+    access
+        .checked
+        .extend((!request.residence.is_empty()).then_some("residence"));
     let response = |as_of| v1::GetCardStatusResponse { as_of, ..status };
     service
         .disclose(context, viewer.reading, access, response)

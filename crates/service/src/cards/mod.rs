@@ -1,5 +1,6 @@
 //! Reads of cards, and their images. Card commands take the common write path.
 
+mod as_issued;
 pub(crate) mod biometrics;
 pub(crate) mod collect;
 pub(crate) mod identification;

@@ -1,7 +1,8 @@
 //! Decides which card files a caller may see, and how they appear today.
 
 use banyan_domain::cards::{
-    BiometricStop, Card, CardState, CardValidity, CardView as _, MatchingMode, has_revoked_signer,
+    BiometricStop, Card, CardObjection, CardState, CardValidity, CardView as _, MatchingMode,
+    has_revoked_signer,
 };
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::{Actor, AreaCode, CalendarDate, PersonId, Role, Timestamp, View as _};
@@ -82,6 +83,9 @@ impl Viewer {
             Some(serial) if card.state == CardState::Active => {
                 Ok(view.card_validity(card, serial, self.today)? == CardValidity::Held)
             }
+            _ if card.state == CardState::Produced => {
+                Ok(!view.holds(&kept_record(view, card.person)?)?.is_empty())
+            }
             _ => view.is_on_hold(card),
         })?;
         let signer_revoked = self.reading.read(|view| has_revoked_signer(view, card))?;
@@ -101,6 +105,9 @@ impl Viewer {
                 _ => stop.map_or(0, |it| it.file().get()),
             },
             stop_confirmed: matches!(stop, Some(BiometricStop::Confirmed(_))),
+            objection: card
+                .objection_for_applicant()
+                .map_or(0, CardObjection::code),
             retake: retake.map(|it| it.code()).collect(),
             needs_holder_check: required && card.awaits_holder(self.now),
             on_hold,
@@ -110,6 +117,11 @@ impl Viewer {
             ..card_to_wire(card)
         })
     }
+}
+
+/// Whether the caller may learn whose fingerprints an applicant's matched.
+pub(crate) fn may_see_candidate(actor: &Actor) -> bool {
+    actor.role == Role::Centre
 }
 
 fn screening(card: &Card, required: bool, stop: Option<BiometricStop>) -> v1::Screening {

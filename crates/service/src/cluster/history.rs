@@ -15,6 +15,7 @@ use banyan_wire::operations::Rpc as _;
 use banyan_wire::v1::{Call, ClusterEvent, GetOverviewRequest};
 use futures::future::join_all;
 
+use super::pulse::Pulse;
 use super::timeline::{Timeline, event, outages};
 use crate::cluster::health::{Blocks, Check};
 use crate::cluster::jobs::{Job, Outcome, Placement};
@@ -58,7 +59,7 @@ pub(crate) fn job() -> Job {
         |recorder, run| {
             Box::pin(async move {
                 recorder
-                    .step(run.service)
+                    .run(run.service)
                     .await
                     .map_err(|error| format!("{FILE}: {error}"))
             })
@@ -76,9 +77,32 @@ struct Recorder {
     sampled_ms: i64,
     /// When a leader last answered a probe of this node, while it is stale.
     answered: Option<tokio::time::Instant>,
+    /// Since when this node leads a majority without hearing its clocks.
+    unheard_ms: Option<i64>,
+    pulse: Pulse,
+    /// The periods in which the process was frozen, until the next step records them.
+    frozen: Vec<ClusterEvent>,
 }
 
 impl Recorder {
+    async fn run(&mut self, service: &Service) -> io::Result<Outcome> {
+        let patience = 2 * (service.facts.topology.timing().election_max + PERIOD);
+        let mut pulse = std::mem::take(&mut self.pulse);
+        let step = Box::pin(self.step(service));
+        let (result, pauses) = pulse.during(PERIOD, patience, step).await;
+        let now_ms = service.clock.now_ms();
+        for pause in pauses {
+            let [began_ms, ended_ms] =
+                [pause.start, pause.end].map(|at| now_ms - at.elapsed().as_millis() as i64);
+            self.frozen.push(event("stopped", "", began_ms, ended_ms));
+        }
+        // After any other result, the job may wait for longer than its period.
+        if matches!(result, Ok(Outcome::Done)) {
+            self.pulse = pulse;
+        }
+        result
+    }
+
     async fn step(&mut self, service: &Service) -> io::Result<Outcome> {
         if self.saved.is_none() && !service.consensus.status().initialized {
             return Ok(Outcome::Idle);
@@ -95,6 +119,9 @@ impl Recorder {
                 spawn_blocking(move || load(&service, began_ms)).await?
             }
         };
+        for pause in self.frozen.drain(..) {
+            timeline.add(pause);
+        }
         let cut_off = self.probe(service).await;
         let (status, now_ms) = (service.consensus.status(), service.clock.now_ms());
         if !cut_off {
@@ -103,6 +130,7 @@ impl Recorder {
         self.note_work(&mut timeline, service, now_ms);
         let mut open = problems(service, &timeline, &status, now_ms);
         open.extend(cut_off.then(|| event("cut_off", "", self.contact_ms, 0)));
+        open.extend(self.unheard_outage(service, cut_off, now_ms));
         timeline.set_open(open, now_ms);
         service.observations().cut_off = cut_off;
         service.observations().history = Some(timeline.clone());
@@ -134,6 +162,21 @@ impl Recorder {
         self.answered = age.is_none().then(tokio::time::Instant::now);
         self.contact_ms = service.clock.now_ms() - age.unwrap_or_default().as_millis() as i64;
         false
+    }
+
+    /// Writes wait for the voters' clocks, so only a lasting silence is an outage.
+    fn unheard_outage(
+        &mut self,
+        service: &Service,
+        cut_off: bool,
+        now_ms: i64,
+    ) -> Option<ClusterEvent> {
+        let is_unheard =
+            !cut_off && service.consensus.leads() && service.consensus.clocks_are_silent();
+        self.unheard_ms = is_unheard.then(|| self.unheard_ms.unwrap_or(now_ms));
+        let patience_ms = 2 * service.facts.topology.timing().election_max.as_millis() as i64;
+        let since_ms = self.unheard_ms.filter(|it| now_ms - it > patience_ms)?;
+        Some(event("outage", Check::NO_QUORUM.name, since_ms, 0))
     }
 
     fn note_work(&mut self, timeline: &mut Timeline, service: &Service, now_ms: i64) {

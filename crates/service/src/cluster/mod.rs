@@ -12,6 +12,7 @@ pub(crate) mod members;
 pub mod metrics;
 pub(crate) mod overview;
 pub mod plan;
+mod pulse;
 mod removal;
 pub mod replicas;
 pub(crate) mod sites;

@@ -174,6 +174,13 @@ impl Service {
         Err(ErrorDetail::new(Code::MembershipMismatch, text))
     }
 
+    /// Whether this node is at a central site.
+    #[must_use]
+    pub fn is_central(&self) -> bool {
+        let site = self.site_named(&self.facts.site);
+        matches!(site.as_ref().and_then(role_of), Some(SiteRole::Central))
+    }
+
     /// The title of a site, or its name if it has none.
     #[must_use]
     pub fn site_title(&self, name: &str) -> String {

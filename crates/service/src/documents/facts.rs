@@ -11,6 +11,7 @@ use banyan_document::words::{UNCONFIRMED, UNDER_REVIEW};
 use banyan_document::{Kind, Subject};
 use banyan_domain::cards::{CardGround, CardView as _};
 use banyan_domain::engine::Feature;
+use banyan_domain::mistakes::right_document;
 use banyan_domain::person::{DoubtCause, Reading, read, read_for_document};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::units::PlaceOf;
@@ -319,28 +320,30 @@ impl Gatherer<'_> {
         Ok(())
     }
 
-    fn source(&mut self, from: &Provenance) {
+    fn source(&mut self, from: &Provenance) -> Result<(), ViewFault> {
         // A merge copies an event into this record; its decision is not the event's source.
         if matches!(
             from.command,
             CommandName::MergeRecords | CommandName::PartRecords
         ) {
-            return;
+            return Ok(());
         }
+        let document = right_document(self.view, self.person, from)?;
         let recorded = CalendarDate::in_viet_nam(from.time);
-        self.set("source", from.document.kind.label().to_lowercase());
-        self.set("source_number", from.document.number.as_str());
+        self.set("source", document.kind.label().to_lowercase());
+        self.set("source_number", document.number.as_str());
         self.set("recorded_date", recorded);
         if from.command != CommandName::RegisterPerson
             && self.today <= recorded.days_later(REGISTRAR_DAYS)
         {
             self.stated.handled_in = from.actor.role.area();
         }
+        Ok(())
     }
 
     fn source_in(&mut self, version: VersionNumber) -> Result<(), ViewFault> {
         if let Some(version) = self.view.version_at(self.person.person, version)? {
-            self.source(&version.provenance);
+            self.source(&version.provenance)?;
         }
         Ok(())
     }
@@ -370,8 +373,7 @@ impl Gatherer<'_> {
             if let Some(first) =
                 first.filter(|it| it.provenance.command == CommandName::RegisterBirth)
             {
-                self.source(&first.provenance);
-                return Ok(());
+                return self.source(&first.provenance);
             }
         }
         self.source_in(VersionNumber(1))
@@ -415,7 +417,7 @@ impl Gatherer<'_> {
             marriage::extract(view, places, person, self.reading, self.today)?
         {
             self.values.extend(facts);
-            self.source(&source);
+            self.source(&source)?;
             return Ok(());
         }
         let link = self.reading.marriage().filter(|it| !it.from_forms);

@@ -10,7 +10,7 @@ use banyan_domain::sharing::directory::EntryKind;
 use banyan_domain::{CalendarDate, Principal, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
-use banyan_wire::v1::{ErrorDetail, IssuedDocument};
+use banyan_wire::v1::{DocumentFact, ErrorDetail, IssuedDocument};
 use bytes::Bytes;
 
 use crate::pipeline::consistency::ReadSnapshot;
@@ -68,25 +68,49 @@ pub(crate) async fn pdf(
     code: &str,
 ) -> Result<Bytes, ErrorDetail> {
     let sheet = sheet(document, claims, code);
-    let is_specimen = document.specimen;
-    let pdf = service.read_apart(context, move || draw(&sheet, is_specimen));
+    let document = document.clone();
+    let pdf = service.read_apart(context, move || draw(&sheet, &document));
     pdf.await.map(Bytes::from)
 }
 
-pub(super) fn draw(sheet: &Sheet, is_specimen: bool) -> Result<Vec<u8>, ErrorDetail> {
-    let pdf = if is_specimen {
+pub(super) fn draw(sheet: &Sheet, document: &IssuedDocument) -> Result<Vec<u8>, ErrorDetail> {
+    let pdf = if document.specimen {
         sheet.to_specimen_pdf()
     } else {
         sheet.to_pdf()
     };
     pdf.map_err(|error| {
-        let text = match error {
-            banyan_card::ProduceError::MissingGlyph { .. } => {
-                "a name or address has a character that the document's font lacks".into()
-            }
-            error => error.to_string(),
+        let (text, located) = match error {
+            banyan_card::ProduceError::MissingGlyph { .. } => (
+                "a name or address has a character that the document's font lacks".into(),
+                unprintable(&document.facts),
+            ),
+            error => (error.to_string(), None),
         };
-        ErrorDetail::new(Code::ConfirmationRefused, text).because("document.unprintable", &[])
+        located.unwrap_or_else(|| {
+            ErrorDetail::new(Code::ConfirmationRefused, text).because("document.unprintable", &[])
+        })
+    })
+}
+
+/// Names the first fact that cannot be printed. Errors carry no personal data, so a household's
+/// member is named by their relation and their row.
+fn unprintable(facts: &[DocumentFact]) -> Option<ErrorDetail> {
+    let is_member = |fact: &&DocumentFact| fact.name.starts_with("member.");
+    let at = facts
+        .iter()
+        .position(|fact| banyan_card::unprintable_character(&fact.value).is_some())?;
+    let (fact, label) = (&facts[at], English.label(&facts[at].name));
+    let refusal = |what: String| {
+        let text = format!("{what} has a character that the document's font lacks");
+        ErrorDetail::new(Code::ConfirmationRefused, text)
+    };
+    Some(if is_member(&fact) {
+        let row = facts[..=at].iter().filter(is_member).count();
+        refusal(format!("the name of household member {row} ({label})"))
+            .because("document.unprintable_member", &[&fact.name, &row])
+    } else {
+        refusal(format!("the item \"{label}\"")).because("document.unprintable_item", &[&fact.name])
     })
 }
 
@@ -154,5 +178,34 @@ fn pair(vietnamese: &str, english: &str) -> String {
     match vietnamese == english {
         true => vietnamese.to_owned(),
         false => format!("{vietnamese} / {english}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unprintable_name_is_located_but_not_quoted() {
+        let arguments = |facts: &[(&str, &str)]| {
+            let facts = facts.iter().map(|&(name, value)| DocumentFact {
+                name: name.into(),
+                value: value.into(),
+            });
+            let detail = unprintable(&Vec::from_iter(facts)).unwrap();
+            assert!(!detail.message.contains("Chu"));
+            detail.causes[0].arguments.clone()
+        };
+        let (mother, child) = ("Lê Thị Hoa", "Chu 明 An");
+        assert_eq!(
+            arguments(&[("name", mother), ("father", child)]),
+            ["father"]
+        );
+        let household = [
+            ("name", mother),
+            ("member.head", mother),
+            ("member.child", child),
+        ];
+        assert_eq!(arguments(&household), ["member.child", "2"]);
     }
 }

@@ -61,10 +61,7 @@ pub(crate) fn slip(
         false,
         now,
     )?;
-    let pdf = print::draw(
-        &print::sheet(&document, Some(&claims), &code),
-        document.specimen,
-    )?;
+    let pdf = print::draw(&print::sheet(&document, Some(&claims), &code), &document)?;
     Ok((code, pdf))
 }
 

@@ -1,11 +1,14 @@
 //! Reads a history in which events were taken back or given another date.
 
 use banyan_domain::engine::Feature;
-use banyan_domain::mistakes::{EventEffect, Standing};
+use banyan_domain::law::obstacle_to_reversal;
+use banyan_domain::mistakes::{EventEffect, Standing, correctable_documents};
 use banyan_domain::{
-    CalendarDate, HouseholdVersion, PersonId, PersonVersion, VersionNumber, View as _, ViewFault,
+    Actor, CalendarDate, HouseholdVersion, PersonId, PersonVersion, Timestamp, VersionNumber,
+    View as _, ViewFault,
 };
 use banyan_storage::ReadView;
+use banyan_wire::errors::rejected_to_wire;
 use banyan_wire::person::birth_date_to_wire;
 use banyan_wire::v1;
 
@@ -106,6 +109,32 @@ impl Service {
     #[must_use]
     pub fn has_reversals(&self) -> bool {
         self.read_local(is_enabled).unwrap_or(false)
+    }
+
+    /// The refusal that `actor` would get because a later entry depends on an event. Not part of
+    /// the stable API.
+    #[must_use]
+    pub fn obstacle_to_reversal(
+        &self,
+        actor: &Actor,
+        person: PersonId,
+        event: VersionNumber,
+    ) -> Option<v1::ErrorDetail> {
+        let now = Timestamp(self.clock.now_ms());
+        let found = self.read_local(|view| match view.version(person)? {
+            Some(record) => obstacle_to_reversal(view, actor, &record, event, now),
+            None => Ok(None),
+        });
+        Some(v1::ErrorDetail::rejected(rejected_to_wire(&found.ok()??)))
+    }
+
+    /// The versions of a record whose source document `actor` can correct, or none if the state
+    /// cannot be read. Not part of the stable API.
+    #[must_use]
+    pub fn correctable_documents(&self, actor: &Actor, person: PersonId) -> Vec<VersionNumber> {
+        let today = CalendarDate::in_viet_nam(Timestamp(self.clock.now_ms()));
+        self.read_local(|view| correctable_documents(view, actor, person, today))
+            .unwrap_or_default()
     }
 }
 

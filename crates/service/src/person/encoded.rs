@@ -65,6 +65,7 @@ fn plain_look_up(actor: &Actor, request: &GetPersonRequest) -> Option<(Pin, Purp
         true_on: None,
         place_dates: false,
         inferred: false,
+        offers: false,
         consistency,
         purpose,
     } = request

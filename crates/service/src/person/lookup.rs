@@ -128,6 +128,12 @@ pub(crate) async fn get_person(
         }
         _ => None,
     };
+    let offers = match &shown {
+        Some((newest, Fields::All)) if request.offers && past.is_none() => {
+            reading.read(|view| service.offers_on(view, context.actor(), newest))?
+        }
+        _ => Vec::new(),
+    };
     let is_own = past.is_none() && context.actor().citizen().is_some();
     if let (Some(comparison), Some((person, fields))) = (&context.comparison, &shown) {
         reading.read(|view| comparison.for_office(view, person, *fields, day, !is_own))?;
@@ -147,6 +153,7 @@ pub(crate) async fn get_person(
             current_address,
             ..it
         }),
+        offers,
         as_of,
     };
     service.disclose(context, reading, access, response).await

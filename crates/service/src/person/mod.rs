@@ -7,6 +7,7 @@ pub(crate) mod find;
 pub(crate) mod lists;
 pub(crate) mod lookup;
 pub(crate) mod new_pins;
+mod offers;
 pub(crate) mod reading;
 mod reference;
 mod residents;

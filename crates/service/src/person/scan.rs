@@ -23,6 +23,7 @@ use bytes::Bytes;
 use super::cursors::{Bounds, Scans};
 use super::scope::{Scope, Stand};
 use super::selection::{Selection, missing_items};
+use crate::cards::viewer::may_see_candidate;
 use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::cluster::upgrade::check_enabled;
 use crate::person::reading::{add_inferred, for_office};
@@ -404,7 +405,9 @@ impl Page {
                                 .map(|it| it.kind)
                             {
                                 Some(TaskKind::MayBeDuplicate) => Ok(person.possible_duplicate()),
-                                Some(TaskKind::FingerprintDuplicate) => {
+                                Some(TaskKind::FingerprintDuplicate)
+                                    if may_see_candidate(actor) =>
+                                {
                                     fingerprint_duplicate(view, &person)
                                 }
                                 _ => Ok(None),

@@ -345,18 +345,12 @@ fn refusal_detail(refusal: ReadRefusal<ErrorDetail>) -> ErrorDetail {
         ReadRefusal::TooStale { stale, barrier } => {
             let mut detail = stale_detail(stale);
             if let Some(cause) = barrier {
-                detail.message = format!("{}; {cause}", detail.message);
+                detail.message = format!("{}; {}", detail.message, barrier_detail(&cause).message);
             }
             detail
         }
-        ReadRefusal::AheadOfCluster { wanted, reached } => {
-            let text = format!(
-                "the session token is at position {wanted}, but the cluster is only at {reached}"
-            );
-            ErrorDetail::new(Code::TokenAhead, text)
-        }
-        ReadRefusal::TermUnknown => {
-            let text = "the session token's term is newer than the log term at its index";
+        ReadRefusal::AheadOfCluster { .. } | ReadRefusal::TermUnknown => {
+            let text = "the session token names a write that this cluster does not have";
             ErrorDetail::new(Code::TokenAhead, text)
         }
         ReadRefusal::Barrier(error) => barrier_detail(&error),
@@ -381,19 +375,23 @@ fn token_detail(fault: TokenFault) -> ErrorDetail {
     ErrorDetail::new(code, fault.to_string())
 }
 
+/// The error's own text names log positions and network errors, so it is only logged.
 pub(crate) fn barrier_detail(error: &BarrierError) -> ErrorDetail {
-    let text = error.to_string();
+    tracing::debug!(%error, "no read barrier");
     match error {
         BarrierError::Unconfirmed(_) => {
+            let text = "no leader confirms that this node's data is current";
             ErrorDetail::new(Code::NoLeader, text).with_retry_after(STALE_RETRY * 2)
         }
         BarrierError::Behind { .. } => {
+            let text = "this node has not caught up with the latest writes";
             ErrorDetail::new(Code::TooStale, text).with_retry_after(STALE_RETRY)
         }
         BarrierError::Overloaded => {
+            let text = "too many reads are waiting for the leader";
             ErrorDetail::new(Code::Overloaded, text).with_retry_after(STALE_RETRY)
         }
-        BarrierError::Stopped => ErrorDetail::new(Code::ShuttingDown, text),
+        BarrierError::Stopped => ErrorDetail::new(Code::ShuttingDown, "this node is stopping"),
     }
 }
 
@@ -421,6 +419,33 @@ mod tests {
             (Freshness::Current, [latest; 5]),
         ] {
             assert_eq!(stated.map(|it| required(freshness, it)), expected);
+        }
+    }
+
+    #[test]
+    fn a_refused_read_names_no_barrier_position_or_system_error() {
+        let unconfirmed = BarrierError::Unconfirmed("reset (os error 104)".to_owned());
+        for refusal in [
+            ReadRefusal::Barrier(unconfirmed.clone()),
+            ReadRefusal::Barrier(BarrierError::Behind {
+                applied: 104,
+                barrier: 105,
+            }),
+            ReadRefusal::Barrier(BarrierError::Overloaded),
+            ReadRefusal::AheadOfCluster {
+                wanted: 105,
+                reached: 104,
+            },
+            ReadRefusal::TooStale {
+                stale: TooStale {
+                    staleness: None,
+                    bound: Duration::ZERO,
+                },
+                barrier: Some(unconfirmed),
+            },
+        ] {
+            let text = refusal_detail(refusal).message;
+            assert!(!text.contains("barrier") && !text.contains("104"), "{text}");
         }
     }
 }

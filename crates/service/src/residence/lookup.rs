@@ -20,6 +20,7 @@ use banyan_wire::v1::{
 };
 
 use super::lodgers;
+use super::register::{self, Register};
 use crate::mistakes::amendments::visit_standing;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::redaction::{denied, is_found, judge_look_up};
@@ -71,19 +72,28 @@ pub(crate) async fn get_residence(
     let found = judged.transpose()?;
     if let Some((newest, fields)) = found.filter(|(_, fields)| is_found(&whose, *fields)) {
         let stays = reading.read(|view| short_stays(view, (actor, day), &newest, past))?;
+        let is_now = request.known_at_ms == 0 && true_on.is_none();
+        let lapsed = match actor.role {
+            Role::Registrar { area } if request.lapsed_stay && is_now && fields != Fields::All => {
+                let units = reading.units()?;
+                reading.read(|view| Register::lapsed(area).listed(view, units, day, &newest))?
+            }
+            _ => None,
+        };
         if fields == Fields::All {
             told = reading.read(|view| {
                 let person = view.record_then(&newest, &whose, known_at)?;
                 Told::of(view, person, past)
             })?;
             reading.read(|view| told.add_temporary(view, (actor, day), &newest, past))?;
-        } else if stays.is_empty() {
+        } else if stays.is_empty() && lapsed.is_none() {
             return Err(denied(actor, Denial::OutsideArea));
         } else {
             // The office has entered them: that is all it sees.
             told.residence = Some(PersonResidence {
                 pin: pin_to_wire(newest.pin.as_ref()),
                 life_status: newest.life_status().code(),
+                temporary: lapsed.map(|stay| register::row(&stay, fields)),
                 ..PersonResidence::default()
             });
         }

@@ -98,17 +98,19 @@ fn listed(
     let area = Area::new(units, area);
     let mut found = Vec::new();
     reading.read(|view| {
-        let from = view.move_request(cursor)?.map(|it| match list {
-            MoveList::Answered => (it.listed_at(), cursor),
-            _ => (it.requested.time, cursor),
-        });
+        let from = view
+            .move_request(cursor)?
+            .map(|it| match list.is_of_closed() {
+                true => (it.listed_at(), cursor),
+                false => (it.requested.time, cursor),
+            });
         view.visit_moves_in(&area, list, from, |time, number| {
-            match list {
-                MoveList::Answered if CalendarDate::in_viet_nam(time).days_later(days) < today => {
+            match list.is_of_closed() {
+                true if CalendarDate::in_viet_nam(time).days_later(days) < today => {
                     return false;
                 }
-                MoveList::Answered => found.push((!time.get(), number)),
-                _ => found.push((time.get(), number)),
+                true => found.push((!time.get(), number)),
+                false => found.push((time.get(), number)),
             }
             Instant::now() < deadline
         })

@@ -22,6 +22,15 @@ pub(crate) struct Register {
 }
 
 impl Register {
+    /// The stays in an area that have lapsed by today.
+    pub(super) const fn lapsed(area: AreaCode) -> Self {
+        Self {
+            area,
+            day: None,
+            filter: StayFilter::Lapsed,
+        }
+    }
+
     /// Returns `None` for other scans. The scope reports a wrong unit.
     pub(crate) fn parse(request: &ScanPersonsRequest, faults: &mut Faults) -> Option<Self> {
         if request.only != "temporary" {
@@ -60,12 +69,24 @@ impl Register {
         entry: Guest,
         person: &PersonVersion,
     ) -> Result<Option<HeldStay>, ViewFault> {
+        let stay = self.listed(view, units, today, person)?;
+        Ok(stay.filter(|it| Guest::of_residence(&it.place, it.record) == entry))
+    }
+
+    /// The stay under which the register lists a person.
+    pub(super) fn listed(
+        &self,
+        view: &ReadView,
+        units: UnitsOn<'_>,
+        today: CalendarDate,
+        person: &PersonVersion,
+    ) -> Result<Option<HeldStay>, ViewFault> {
         let is_here =
             |place: &Place| Locality::of(place, &Place::default()).lies_in(units, self.area);
         let stays = Stays::of(view, person)?;
-        let stay = stays.listed(self.day.unwrap_or(today), self.filter, is_here);
-        let stay = stay.filter(|it| Guest::of_residence(&it.place, it.record) == entry);
-        Ok(stay.cloned())
+        Ok(stays
+            .listed(self.day.unwrap_or(today), self.filter, is_here)
+            .cloned())
     }
 }
 

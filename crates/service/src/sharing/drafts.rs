@@ -1,6 +1,7 @@
 //! Reads of drafts and aliases.
 
 use banyan_domain::law::policy::{Action, Denial, decide};
+use banyan_domain::person::referral_prefix;
 use banyan_domain::sharing::drafts::{
     DraftKind, DraftVersion, DraftView as _, default_alias, is_deleted_for, record_of_alias,
 };
@@ -97,7 +98,12 @@ fn page(
             examined = view.enrollments_in(&Area::new(units, area), from, PAGE_MAX + 1)?;
             return Ok(());
         }
-        view.visit_drafts(kind, from, |draft| {
+        let referrer = area.filter(|_| kind == DraftKind::Referral);
+        let prefix = referrer.map_or_else(String::new, |it| referral_prefix(it.as_str()));
+        view.visit_drafts(kind, from.max(prefix.as_str()), |draft| {
+            if !draft.draft.id.as_str().starts_with(&prefix) {
+                return Ok(false);
+            }
             examined.push(draft);
             Ok(examined.len() <= PAGE_MAX)
         })

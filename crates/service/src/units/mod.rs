@@ -1,6 +1,7 @@
 //! Administrative units and their reforms.
 
 pub(crate) mod places;
+pub(crate) mod preview;
 
 pub use places::office as office_name;
 

@@ -73,7 +73,7 @@ impl MasterKey for EphemeralKey {
 
 /// A data directory's keys cannot be used. This says nothing about its data.
 #[derive(Debug, thiserror::Error)]
-#[error("BNY-0505 ENCRYPTION_KEY: data directory {}: {cause} (docs/errors/BNY-0505.md)", path.display())]
+#[error("BNY-0505 ENCRYPTION_KEY: data directory {}: {cause} (see `banyan explain BNY-0505`)", path.display())]
 pub struct KeyError {
     /// The data directory.
     pub path: PathBuf,

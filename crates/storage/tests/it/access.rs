@@ -121,3 +121,28 @@ fn changed_records_are_neither_stored_nor_pruned_nor_read() {
     assert_eq!(stores.access.is_indexed(&good), Ok(false));
     assert!(stores.fault().get().is_none());
 }
+
+#[test]
+fn a_damaged_file_is_told_from_a_store_that_fails() {
+    let directory = tempfile::tempdir().unwrap();
+    let stores = open(directory.path());
+    write(&stores, 3);
+    let segment = stores.journal.segment(1).unwrap().unwrap();
+    let id = segment.id();
+    stores.access.append(vec![segment]).unwrap();
+    drop(stores);
+    let folder = directory.path().join("access");
+    let db = DB::open_cf(&Options::default(), &folder, ["heads", "index"]).unwrap();
+    db.flush().unwrap();
+    drop(db);
+    for entry in folder.read_dir().unwrap() {
+        let path = entry.unwrap().path();
+        if path.extension().is_some_and(|it| it == "sst") {
+            let mut bytes = std::fs::read(&path).unwrap();
+            bytes[10] ^= 1;
+            std::fs::write(&path, bytes).unwrap();
+        }
+    }
+    let read = open(directory.path()).access.segment(id, 1);
+    assert!(matches!(read, Err(ChainError::Corrupt(_))), "{read:?}");
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::{
-    CHIP_BYTES, CardCommand, CardGround, CardId, CardSettings, CardState, CardStep,
+    CHIP_BYTES, CardCommand, CardGround, CardId, CardObjection, CardSettings, CardState, CardStep,
     EnrolmentProgress, ExistingCard, LEASE_SECONDS_MAX, LeaseSigner, MatchResult, MatchingMode,
     ReviewDecision, Serial, SignerId, StatedExpiry,
 };
@@ -29,6 +29,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
     let reason = gather.optional("reason", &command.reason, Reason::new);
     let result = gather.maybe("result", command.result.as_ref(), read_result);
     let existing = gather.maybe("existing", command.existing.as_ref(), read_existing);
+    let objection = gather.maybe_code("objection", command.objection, CardObjection::from_code);
     check_presence(command, &mut gather);
     if command.lease_seconds > LEASE_SECONDS_MAX {
         gather.add(
@@ -97,6 +98,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
             expected_version: given(command.expected_version).map(VersionNumber),
             serial: given(command.serial).map(Serial),
             reason,
+            objection,
             step,
         }))
     }))
@@ -209,6 +211,12 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
             true,
             adverse || review,
         ),
+        (
+            "objection",
+            command.objection != 0,
+            matches!(step, Step::Return | Step::Reject),
+            false,
+        ),
         ("result", command.result.is_some(), record, record),
         ("ground", command.ground != 0, step == Step::Apply, false),
         ("existing", command.existing.is_some(), import, import),
@@ -252,6 +260,7 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
             .as_ref()
             .map_or("", Reason::as_str)
             .to_owned(),
+        objection: command.objection.map_or(0, CardObjection::code),
         ..Default::default()
     };
     let step = match &command.step {

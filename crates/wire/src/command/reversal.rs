@@ -1,7 +1,8 @@
-//! Taking back an event or a reform.
+//! Taking back an event or a reform, and correcting an entry's document.
 
 use banyan_domain::{
-    Command, PersonRef, ReformNumber, RevertEvent, RevertStep, Text, VersionNumber, WithdrawReform,
+    Command, CorrectDocument, PersonRef, ReformNumber, RevertEvent, RevertStep, Text,
+    VersionNumber, WithdrawReform,
 };
 
 use super::Faults;
@@ -36,6 +37,31 @@ pub(super) fn to_kind(revert: &RevertEvent) -> Kind {
         RevertStep::Withdraw => Kind::WithdrawRevert(message),
         RevertStep::Request => Kind::RequestRevert(message),
     }
+}
+
+pub(super) fn read_correction(correct: &v1::CorrectDocument) -> Result<Command, Faults> {
+    let mut gather = Gather::default();
+    let whose = gather.value("pin", PersonRef::parse(&correct.pin));
+    if correct.version == 0 {
+        gather.missing("version");
+    }
+    let reason = gather.value("reason", Text::new(&correct.reason));
+    gather.finish(whose.zip(reason).map(|(whose, reason)| {
+        let event = VersionNumber(correct.version);
+        Command::CorrectDocument(Box::new(CorrectDocument {
+            whose,
+            event,
+            reason,
+        }))
+    }))
+}
+
+pub(super) fn correction_to_kind(correct: &CorrectDocument) -> Kind {
+    Kind::CorrectDocument(Box::new(v1::CorrectDocument {
+        pin: correct.whose.text(),
+        version: correct.event.get(),
+        reason: correct.reason.as_str().to_owned(),
+    }))
 }
 
 pub(super) fn read_withdrawal(withdraw: &v1::WithdrawReform) -> Result<Command, Faults> {

@@ -31,6 +31,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::DocumentMismatch { .. } => Code::DocumentMismatch,
         Rejection::PersonNotDeceased => Code::PersonNotDeceased,
         Rejection::PinNotDue => Code::PinNotDue,
+        Rejection::NothingToChange => Code::NothingToChange,
         Rejection::DocumentInsufficient { .. } => Code::DocumentInsufficient,
         Rejection::OtherPersonNotFound => Code::OtherPersonNotFound,
         Rejection::LinkRefused { .. } => Code::LinkRefused,
@@ -118,7 +119,11 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::PinContradictsRecord { .. }
         | Rejection::PersonNotFound => Some("pin"),
         Rejection::CmndAlreadyRegistered => Some("data.cmnd"),
-        Rejection::FormAlreadyRegistered => Some("document.number"),
+        Rejection::FormAlreadyRegistered
+        | Rejection::RevertRefused {
+            rule: RevertRule::SameDocument,
+            ..
+        } => Some("document.number"),
         Rejection::DeathBeforeBirth => Some("death.date"),
         Rejection::VersionConflict { .. } => Some("expected_version"),
         Rejection::LegalBasisMismatch { .. } => Some("legal_basis"),
@@ -133,6 +138,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         Rejection::PersonAlreadyDeceased
         | Rejection::PersonNotDeceased
         | Rejection::PinNotDue
+        | Rejection::NothingToChange
         | Rejection::BucketExhausted
         | Rejection::IdempotencyKeyReused
         | Rejection::KeyExpired

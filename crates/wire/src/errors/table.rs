@@ -155,7 +155,7 @@ codes! {
         => "Queue only births, deaths and stays, one at a time, at a node of your own province.";
     OutboxFull 124 "BNY-0124" "OUTBOX_FULL" Request ResourceExhausted 507
         "the node's outbox is full"
-        => "Keep the paper form, and send it with the same key when the outbox has drained.";
+        => "Keep the paper form, and send it again when the outbox has drained, with `--key` if one was printed.";
     OutboxItemNotFound 125 "BNY-0125" "OUTBOX_ITEM_NOT_FOUND" Request NotFound 404
         "this node knows no item with this tracking number"
         => "Check the number, or ask the node that queued the item.";
@@ -190,7 +190,7 @@ codes! {
         => "Install the certificate issued for this node.";
     AllotmentSpent 209 "BNY-0209" "ALLOTMENT_SPENT" Denied ResourceExhausted 429
         "the daily registration quota of this area or its province would be exceeded"
-        => "Retry tomorrow as the same registrar with the same keys, or ask an operator to raise the quota.";
+        => "Send the same entries again tomorrow as the same registrar, or ask an operator to raise the quota.";
     NotReleased 210 "BNY-0210" "NOT_RELEASED" Denied PermissionDenied 403
         "no person matches, or the purpose does not allow the query"
         => "Check the PIN, name and birth date, and the purposes that `banyan whoami` lists.";
@@ -370,24 +370,27 @@ codes! {
     RowNeedsDecision 380 "BNY-0380" "ROW_NEEDS_DECISION" Rejection FailedPrecondition 409
         "a row of a list differs from a record, or may be a registered person"
         => "Give the person's PIN, correct the record with --update, or confirm with --distinct.";
+    NothingToChange 381 "BNY-0381" "NOTHING_TO_CHANGE" Rejection FailedPrecondition 409
+        "the command would change nothing"
+        => "Check the record with `banyan person get`. If it is right, nothing more is needed.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
-        => "Retry with the same key at the endpoint given in the error.";
+        => "Retry at the endpoint given in the error.";
     NoLeader 402 "BNY-0402" "NO_LEADER" Unavailable Unavailable 503
         "no leader is currently known"
-        => "Retry with the same key after the delay given in the error.";
+        => "Retry after the delay given in the error.";
     NoQuorum 403 "BNY-0403" "NO_QUORUM" Unavailable Unavailable 503
         "the leader cannot reach a majority of voters"
-        => "Retry with the same key; ask an operator to check `banyan cluster status`.";
+        => "Retry; ask an operator to check `banyan cluster status`.";
     Overloaded 404 "BNY-0404" "OVERLOADED" Unavailable ResourceExhausted 429
-        "the node is overloaded" => "Retry with the same key after the delay given in the error.";
+        "the node is overloaded" => "Retry after the delay given in the error.";
     OutcomeUnknown 405 "BNY-0405" "OUTCOME_UNKNOWN" Unavailable DeadlineExceeded 504
         "the command was proposed but its outcome is not yet known"
-        => "Retry with the same key to get the original outcome.";
+        => "Repeat the request with its idempotency key (`--key`) to get the original outcome.";
     DeadlineExceeded 406 "BNY-0406" "DEADLINE_EXCEEDED" Unavailable DeadlineExceeded 504
         "the deadline expired before anything was proposed" => "Retry with a longer timeout.";
     ShuttingDown 407 "BNY-0407" "SHUTTING_DOWN" Unavailable Unavailable 503
-        "the node is shutting down" => "Retry on another node with the same key.";
+        "the node is shutting down" => "Retry on another node.";
     NotFormed 408 "BNY-0408" "NOT_FORMED" Unavailable Unavailable 503
         "the cluster is not bootstrapped, or this node has not joined it yet"
         => "Ask an operator to bootstrap the cluster or add the node with `banyan member add`, then retry.";
@@ -405,10 +408,10 @@ codes! {
         => "Use another node; ask an operator to raise this node's journal size limit.";
     KeysFull 415 "BNY-0415" "KEYS_FULL" Unavailable ResourceExhausted 503
         "the registry has reached its limit of stored idempotency keys"
-        => "Retry later with the same key; keys expire 30 days after creation.";
+        => "Retry later; room is freed as requests become 30 days old.";
     ClockSkewed 416 "BNY-0416" "CLOCK_SKEWED" Unavailable Unavailable 503
         "the leader's clock is too far from other voters' clocks"
-        => "Retry with the same key; ask an operator to synchronise the voters' clocks.";
+        => "Retry; ask an operator to synchronise the voters' clocks.";
     MembersNotChanged 417 "BNY-0417" "MEMBERS_NOT_CHANGED" Unavailable Unavailable 503
         "the membership change is temporarily blocked or timed out"
         => "Check `banyan cluster status`, then retry the same change.";
@@ -417,7 +420,7 @@ codes! {
         => "Retry; ask an operator to check the leader's `[images]` configuration and its sites.";
     DiskLow 419 "BNY-0419" "DISK_LOW" Unavailable Unavailable 503
         "there is too little free disk space"
-        => "Retry with the same key; ask an operator to free disk space.";
+        => "Retry; ask an operator to free disk space.";
     TimeUnconfirmed 420 "BNY-0420" "TIME_UNCONFIRMED" Unavailable Unavailable 503
         "the voters' clocks are far from the registry's time"
         => "Ask an operator to correct the clocks or run `banyan cluster set-time`, then retry.";

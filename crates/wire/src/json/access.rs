@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::timestamp;
+use super::{Document, timestamp};
 use crate::cards::given;
 use crate::v1;
 
@@ -108,6 +108,13 @@ struct AuditRecord {
     version: Option<u32>,
     /// `certificate` or `token`.
     authentication: Option<String>,
+    /// For an accepted change of the directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    entry: Option<v1::ChangedEntry>,
+    /// For an accepted answer to a move, step of a correction request, withdrawal of a short stay
+    /// or change of the card settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    document: Option<Document>,
 }
 
 impl From<v1::ListAuditResponse> for AuditPage {
@@ -123,6 +130,8 @@ impl From<v1::ListAuditResponse> for AuditPage {
             pin: given(it.pin),
             version: given(it.version),
             authentication: given(it.authentication),
+            entry: it.entry,
+            document: it.document.as_ref().map(Document::of),
         });
         Self {
             records: records.collect(),

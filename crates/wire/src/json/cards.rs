@@ -25,6 +25,9 @@ pub struct Card {
     pub province: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
+    /// Why the file was returned or rejected, as the applicant is told.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objection: Option<String>,
     /// Only an imported card lacks `applied` and `due`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub applied: Option<String>,
@@ -144,6 +147,7 @@ impl Card {
             outdated: card.outdated,
             province: given(card.province.clone()),
             cause: cause(card.cause()),
+            objection: given(word(card.objection().as_str_name(), "CARD_OBJECTION_")),
             applied: card.applied.as_ref().filter(|_| !card.imported).map(date),
             due: card.due.as_ref().filter(|_| !card.imported).map(date),
             issued: card.issued.as_ref().map(date),
@@ -259,7 +263,13 @@ pub struct Status {
     /// Present if a scanned name or birth date was compared with the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     holder_matches: Option<bool>,
-    /// Present if the name looks damaged by the scanner. Scan the card again.
+    /// Present if the scanned address is the one that the card was printed with.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    residence_matches: Option<bool>,
+    /// Present if the card has a printed address that the scan did not confirm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    residence_unconfirmed: Option<bool>,
+    /// Present if the name or address looks damaged by the scanner. Scan the card again.
     #[serde(skip_serializing_if = "Option::is_none")]
     scan_garbled: Option<bool>,
     /// Present if the card is a specimen, which has no legal effect.
@@ -278,6 +288,8 @@ impl Status {
             outdated: status.outdated,
             holder_matches: (status.holder_matches || status.holder_differs)
                 .then_some(status.holder_matches),
+            residence_matches: given(status.residence_matches),
+            residence_unconfirmed: given(status.residence_unconfirmed),
             scan_garbled: status.scan_garbled.then_some(true),
             specimen: given(status.specimen),
             as_of: status.as_of.as_ref().map(AsOf::of),

@@ -56,6 +56,10 @@ struct DirectoryVersion {
     /// What accounts cannot use through this entry until a second officer approves them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waiting: Vec<v1::WaitingGrant>,
+    /// The officer's calls are refused because of their organisation.
+    organisation_suspended: bool,
+    /// No command was submitted under this account's name, so it may match no certificate.
+    name_unseen: bool,
 }
 
 impl DirectoryPage {
@@ -67,6 +71,8 @@ impl DirectoryPage {
             sponsor: given(it.sponsor),
             grantor: given(it.grantor),
             waiting: it.waiting,
+            organisation_suspended: it.organisation_suspended,
+            name_unseen: it.name_unseen,
             provenance: it.provenance.as_ref().map(Provenance::of),
         };
         Self {

@@ -20,7 +20,19 @@ pub struct Effects {
     /// Another death or marriage cites the same certificate of this office and year.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     certificate_used: bool,
-    /// `records` was truncated.
+    /// The move request stays open, because an old ward has yet to confirm it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    move_waits: bool,
+    /// The person already has the same event for the same day, under any document.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    entry_repeated: bool,
+    /// What a reform makes of each unit that gives area.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    units: Vec<v1::UnitEffect>,
+    /// For a reform: the residents of those units, each once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    residents: Option<u64>,
+    /// `records` or `units` was truncated.
     more: bool,
 }
 
@@ -47,6 +59,20 @@ struct HouseholdEffect {
     /// The number of the household in which the command registers persons or a new head.
     #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<String>,
+    /// The relation to the head, if a correction changes that of its subject.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    corrected: Option<RelationEffect>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RelationEffect {
+    before: String,
+    /// The words of the relation `other`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    before_text: String,
+    after: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    after_text: String,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -88,6 +114,12 @@ impl Effects {
             entered: word(it.entered().as_str_name(), "RELATION_"),
             head: it.head.as_ref().map(Name::of),
         };
+        let relation = |it: &v1::RelationEffect| RelationEffect {
+            before: word(it.before().as_str_name(), "RELATION_"),
+            before_text: it.before_text.clone(),
+            after: word(it.after().as_str_name(), "RELATION_"),
+            after_text: it.after_text.clone(),
+        };
         let household = |it: &v1::HouseholdEffect| HouseholdEffect {
             household_id: (it.household_id != 0).then_some(it.household_id),
             members_before: it.members_before,
@@ -96,6 +128,7 @@ impl Effects {
             head_missing: it.head_missing,
             overruled: it.overruled.iter().map(overruled).collect(),
             number: (!it.number.is_empty()).then(|| it.number.clone()),
+            corrected: it.corrected.as_ref().map(relation),
         };
         let card = |it: &v1::CardEffect| CardEffect {
             card: it.card,
@@ -112,6 +145,10 @@ impl Effects {
             cards: effects.cards.iter().map(card).collect(),
             visitor: effects.visitor.as_deref().map(ShortStay::of),
             certificate_used: effects.certificate_used,
+            move_waits: effects.move_waits,
+            entry_repeated: effects.entry_repeated,
+            units: effects.units.clone(),
+            residents: (!effects.units.is_empty()).then_some(effects.residents),
             more: effects.more,
         }
     }

@@ -110,11 +110,7 @@ impl Move {
             date: request.date.as_ref().map(date),
             until: request.until.as_ref().map(date),
             host: request.host.as_ref().map(Host::of),
-            document: it.document.map(|it| Document {
-                kind: word(it.kind().as_str_name(), "DOCUMENT_KIND_"),
-                issued: it.issued.as_ref().map(date),
-                number: it.number,
-            }),
+            document: it.document.as_ref().map(Document::of),
             requested: it.requested.map(stamp),
             closed: it.closed.map(stamp),
             reason: given(it.reason),

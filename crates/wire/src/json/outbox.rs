@@ -175,11 +175,7 @@ impl OutboxItem {
 impl OutboxEntry {
     fn of(command: v1::Command) -> Self {
         let mut entry = Self {
-            document: command.document.map(|it| Document {
-                kind: word(it.kind().as_str_name(), "DOCUMENT_KIND_"),
-                issued: it.issued.as_ref().map(date),
-                number: it.number,
-            }),
+            document: command.document.as_ref().map(Document::of),
             ..Self::default()
         };
         match command.kind {

@@ -25,6 +25,9 @@ pub(super) struct Revision {
     /// The update from a list whose correction, or whose undo, made this version.
     #[serde(skip_serializing_if = "String::is_empty")]
     update_id: String,
+    /// The earlier version whose source document is rightly this version's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    corrects_document: Option<u32>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -45,6 +48,7 @@ impl Revision {
             entered_under: revision.entered_under.clone(),
             releases_pin: revision.releases_pin,
             update_id: revision.update_id.clone(),
+            corrects_document: Some(revision.corrects_document).filter(|it| *it != 0),
         }
     }
 }

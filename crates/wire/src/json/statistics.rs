@@ -55,11 +55,23 @@ impl Statistics {
         }
     }
 
-    /// One table with a header line. The first row of `Units` is the total.
+    /// Drops the ratios that rounding of their divisor could change by more than a twentieth.
+    pub fn drop_coarse_ratios(&mut self) {
+        for figures in self.parts.iter_mut().chain([&mut self.total]) {
+            figures.drop_coarse_ratios(self.rounded_to);
+        }
+    }
+
+    /// One table with a header line and no coarse ratios. The first row of `Units` is the total.
     pub fn csv(&self, table: Table) -> String {
         let units = [&self.total].into_iter().chain(&self.parts);
+        let cells = |figures: &Figures| {
+            let mut figures = figures.clone();
+            figures.drop_coarse_ratios(self.rounded_to);
+            figures.cells()
+        };
         let (header, rows): (_, Vec<_>) = match table {
-            Table::Units => (Figures::HEADER, units.map(Figures::cells).collect()),
+            Table::Units => (Figures::HEADER, units.map(cells).collect()),
             Table::Ages => (
                 AgeGroup::HEADER,
                 self.ages.iter().map(AgeGroup::cells).collect(),
@@ -81,7 +93,7 @@ macro_rules! row {
         $name:ident from $message:ident { $($field:ident: $type:ty),+ }
         $($ratio:ident = $part:ident / $whole:ident),*
     ) => {
-        #[derive(Debug, Serialize, JsonSchema)]
+        #[derive(Debug, Clone, Serialize, JsonSchema)]
         pub struct $name {
             $(pub $field: $type,)+
             $(pub $ratio: Option<f64>,)*
@@ -169,6 +181,17 @@ impl MonthlyReport {
 }
 
 impl Figures {
+    fn drop_coarse_ratios(&mut self, rounded_to: Option<u32>) {
+        let least = u64::from(rounded_to.unwrap_or(0)) * 20;
+        for (ratio, whole) in [
+            (&mut self.sex_ratio, self.female),
+            (&mut self.card_coverage, self.card_age),
+            (&mut self.incomplete_share, self.population),
+        ] {
+            *ratio = ratio.filter(|_| whole >= Some(least));
+        }
+    }
+
     /// Whether this is the row of addresses in no subunit, and it has nothing to show.
     pub fn is_empty_remainder(&self) -> bool {
         let counts = [
@@ -218,3 +241,24 @@ macro_rules! plain_cells {
     )+};
 }
 plain_cells!(String, u32, u64, i64);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_omits_ratios_of_small_rounded_counts() {
+        for (rounded_to, female, is_shown) in [(10, 20, false), (10, 200, true), (0, 20, true)] {
+            let statistics = Statistics::of(&v1::GetStatisticsResponse {
+                rounded_to,
+                total: Some(v1::UnitFigures {
+                    male: Some(female / 2 * 3),
+                    female: Some(female),
+                    ..Default::default()
+                }),
+                ..Default::default()
+            });
+            assert_eq!(statistics.csv(Table::Units).contains(",150,"), is_shown);
+        }
+    }
+}

@@ -34,35 +34,75 @@ pub struct Reform {
     pub since: String,
     pub units: usize,
     pub ended: usize,
+    /// The changes that `units` counts.
+    changes: Vec<ChangedUnit>,
+    /// The codes that `ended` counts.
+    abolished: Vec<String>,
     /// PIN prefixes, such as `FR 150`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub countries: Vec<String>,
     pub document: String,
+    /// The document's issue date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issued: Option<String>,
     pub office: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decided: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provenance: Option<super::Provenance>,
     /// If set, the reform changes no unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withdrawn: Option<super::Provenance>,
 }
 
+#[derive(Serialize, JsonSchema)]
+struct ChangedUnit {
+    unit: String,
+    /// Null if the reform does not state it.
+    name: Option<String>,
+    /// The parent unit. Null if the reform does not state it.
+    above: Option<String>,
+    /// The units that cede all or most of their area to this one.
+    heir_of: Vec<String>,
+    /// The units that cede part of their area to this one.
+    part_of: Vec<String>,
+}
+
+impl ChangedUnit {
+    fn of(change: v1::UnitChange) -> Self {
+        Self {
+            unit: change.unit,
+            name: given(change.name),
+            above: given(change.above),
+            heir_of: change.heir_of,
+            part_of: change.part_of,
+        }
+    }
+}
+
 impl Reform {
     pub fn of(decided: v1::DecidedReform) -> Self {
+        let provenance = decided.provenance.as_ref().map(super::Provenance::of);
         let reform = decided.reform.unwrap_or_default();
         let from = decided.provenance.unwrap_or_default();
+        let document = from.document.unwrap_or_default();
         Self {
             number: decided.number,
             since: reform.since.as_ref().map(date).unwrap_or_default(),
             units: reform.units.len(),
             ended: reform.ended.len(),
+            changes: reform.units.into_iter().map(ChangedUnit::of).collect(),
+            abolished: reform.ended,
             countries: reform
                 .countries
                 .into_iter()
                 .map(|change| format!("{} {}", change.country, change.number))
                 .collect(),
-            document: from.document.map(|paper| paper.number).unwrap_or_default(),
+            document: document.number,
+            issued: document.issued.as_ref().map(date),
             office: from.office,
             decided: super::timestamp(from.time_ms),
+            provenance,
             withdrawn: decided.withdrawn.as_ref().map(super::Provenance::of),
         }
     }

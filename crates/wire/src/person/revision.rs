@@ -22,6 +22,7 @@ pub(crate) fn write(revision: &Revision) -> Option<Box<v1::Revision>> {
             releases_pin: revision.releases_pin,
             update_id: (revision.update).map_or_else(String::new, |it| it.id.to_string()),
             update_sequence: revision.update.map_or(0, |it| it.sequence),
+            corrects_document: revision.corrects_document.map_or(0, |it| it.get()),
         })
     })
 }
@@ -35,6 +36,8 @@ pub(crate) fn read(revision: &v1::Revision) -> Result<Revision, Faults> {
         request: request.map(|it| (it, VersionNumber(revision.requested))),
         entered_under: gather.optional("entered_under", &revision.entered_under, Pin::parse),
         releases_pin: revision.releases_pin,
+        corrects_document: (revision.corrects_document != 0)
+            .then_some(VersionNumber(revision.corrects_document)),
         update: update.map(|id| UpdateMark {
             id,
             sequence: revision.update_sequence,

@@ -90,6 +90,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
         | Rejection::PersonAlreadyDeceased
         | Rejection::PersonNotDeceased
         | Rejection::PinNotDue
+        | Rejection::NothingToChange
         | Rejection::DeathBeforeBirth
         | Rejection::BucketExhausted
         | Rejection::IdempotencyKeyReused
@@ -208,6 +209,7 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         Code::PersonAlreadyDeceased => Rejection::PersonAlreadyDeceased,
         Code::PersonNotDeceased => Rejection::PersonNotDeceased,
         Code::PinNotDue => Rejection::PinNotDue,
+        Code::NothingToChange => Rejection::NothingToChange,
         Code::DeathBeforeBirth => Rejection::DeathBeforeBirth,
         Code::DateBeforeBirth => Rejection::DateBeforeBirth {
             field: stored.field.clone(),

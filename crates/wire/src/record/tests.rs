@@ -113,6 +113,7 @@ pub(crate) fn every_rejection() -> Vec<Rejection> {
             current: VersionNumber(7),
         },
         Rejection::PinNotDue,
+        Rejection::NothingToChange,
         Rejection::BirthPlaceUnknown {
             reason: PlaceProblem::Abroad,
             field: String::from("data.birth_registration_place"),

@@ -30,7 +30,7 @@ proptest! {
  feed: (number % 3 == 0).then(|| v1::FeedGrant { kinds: vec!["DeathRecorded".into()], area: if number > 200 { "all".into() } else { number.to_string() }, daily_limit: number }),
             }),
         };
-        let change = v1::ChangeDirectory { entry: Some(entry), expected_version: number };
+        let change = v1::ChangeDirectory { entry: Some(entry), expected_version: number, reason: "Left the post".repeat(number as usize % 2) };
         let command = v1::Command {
             office: "C06".into(),
             legal_basis: 7,

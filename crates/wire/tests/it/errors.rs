@@ -118,3 +118,14 @@ fn a_code_of_a_newer_node_is_kept_as_text() {
     assert_eq!((back.known_code(), back.code.as_str()), (None, "BNY-0999"));
     assert!("BNY-101".parse::<Code>().is_err());
 }
+
+#[test]
+fn advice_uses_no_words_that_only_programmers_know() {
+    for code in Code::ALL {
+        let text = format!("{} {}", code.row().title, code.row().next);
+        assert!(
+            !text.contains("same key") && !text.contains("barrier"),
+            "{text}"
+        );
+    }
+}

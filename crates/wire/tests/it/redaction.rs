@@ -97,6 +97,7 @@ fn messages_about_people_show_nothing_of_them() {
     hides(&v1::GetPersonResponse {
         replaced: false,
         person: Some(person.clone()),
+        offers: Vec::new(),
         as_of: None,
     });
     hides(&v1::FindPersonsResponse {

@@ -56,6 +56,9 @@ pub(crate) struct Classes {
     /// Of the ambiguous rows, the new ones that may be of a person anywhere in the country.
     #[serde(default)]
     pub(crate) queried: u64,
+    /// Rows that wait for the centre to confirm them. They are neither imported nor rejected.
+    #[serde(default)]
+    pub(crate) referred: u64,
 }
 
 impl Classes {
@@ -68,6 +71,7 @@ impl Classes {
             stale: self.stale + progress.stale,
             ambiguous: self.ambiguous + progress.ambiguous,
             queried: self.queried + progress.queried,
+            referred: self.referred + progress.referred,
         }
     }
 }
@@ -85,6 +89,9 @@ impl std::fmt::Display for Classes {
                 f,
                 "; {queried} of {unknown} new rows queried for a namesake"
             )?;
+        }
+        if self.referred > 0 {
+            write!(f, "; {} for the centre to confirm", self.referred)?;
         }
         Ok(())
     }

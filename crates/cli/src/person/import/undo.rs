@@ -6,17 +6,22 @@ use std::cmp::Reverse;
 use banyan_client::{CallError, Submission, SubmitOptions, new_key};
 use banyan_domain::ImportId;
 use banyan_import::{UndoState, UndoStep};
+use banyan_wire::errors::Code;
+use banyan_wire::referrals::State;
 use banyan_wire::v1;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::Import;
+use super::{Import, referrals};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
 use crate::shell::output::{table, text_of};
 use crate::shell::session::{Session, Usual};
 use crate::shell::write::check;
+
+/// The referrals that one batch withdraws.
+const REFERRALS_PER_BATCH: usize = 100;
 
 /// With `--undo`.
 #[derive(Default, Serialize, JsonSchema)]
@@ -34,11 +39,14 @@ pub(crate) struct Shape {
     /// Of those, an update's corrections that were taken back before this run.
     #[serde(skip)]
     already_reverted: usize,
+    /// The import's open referrals that this run has withdrawn.
+    referrals_withdrawn: usize,
     kept: Vec<Kept>,
 }
 
 #[derive(Serialize, JsonSchema)]
 struct Kept {
+    /// For a referral, its id.
     pin: String,
     reason: String,
 }
@@ -54,7 +62,6 @@ struct Open {
 pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Result<Exit, Failure> {
     check(&command(import, id, UndoStep::Request, "R1", 0), Vec::new())?;
     let mut session = Session::open(global, Usual::Nobody)?;
-    session.client = session.client.for_import(id);
     let (mut step, done) = match (import.step.approve, import.step.withdraw) {
         (true, _) => (UndoStep::Approve, "voided"),
         (_, true) => (UndoStep::Withdraw, "withdrawn"),
@@ -66,8 +73,12 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
         step: done,
         ..Shape::default()
     };
+    if step != UndoStep::Withdraw {
+        Box::pin(withdraw_referrals(&session, import, &mut shape)).await?;
+    }
+    session.client = session.client.for_import(id);
     let (mut open, entries) = list(&session, step, &mut shape).await?;
-    if shape.records == 0 {
+    if shape.records + shape.referrals_withdrawn + shape.kept.len() == 0 {
         return Err(Failure::new(
             Exit::NotFound,
             "no record that you may list was made by this import, or changed by this update",
@@ -106,6 +117,38 @@ pub(super) async fn run(global: &Global, import: &Import, id: ImportId) -> Resul
     } else {
         Exit::Partial
     })
+}
+
+/// Takes the import's open referrals out of the centre's queue.
+async fn withdraw_referrals(
+    session: &Session,
+    import: &Import,
+    shape: &mut Shape,
+) -> Result<(), Failure> {
+    let mut open = match referrals::list(session, None).await {
+        // A node of release 0.4 does not know this kind of draft, and so has none.
+        Err(failure) if failure.name.as_deref() == Some(Code::QueryIncomplete.name()) => Vec::new(),
+        listed => listed?,
+    };
+    open.retain(|referral| referral.is_undone_with(&shape.import_id));
+    for batch in open.chunks(REFERRALS_PER_BATCH) {
+        let commands = Vec::from_iter(
+            batch
+                .iter()
+                .map(|referral| referral.saved_as(State::Withdrawn, import.office.clone())),
+        );
+        let refusals = submit(session, import.dry_run, commands).await?;
+        for (referral, refusal) in batch.iter().zip(refusals) {
+            match refusal {
+                Some(refusal) => shape.kept.push(Kept {
+                    pin: referral.id.clone(),
+                    reason: refusal.message,
+                }),
+                None => shape.referrals_withdrawn += 1,
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns an import's open records, and accounts for the closed ones. Of an update, returns the
@@ -275,6 +318,9 @@ fn text(taken: UndoStep, shape: &Shape) -> String {
             " For {} of them, an earlier request already awaits approval and is unchanged.",
             shape.already_requested
         );
+    }
+    if shape.referrals_withdrawn > 0 {
+        text += &format!(" Referred rows withdrawn: {}.", shape.referrals_withdrawn);
     }
     if shape.dry_run {
         text += " This was a dry run: nothing was written.";

@@ -8,6 +8,7 @@ use banyan_wire::v1;
 use super::{Change, called, difference, places, revision};
 use crate::shell::output::{printable, table, text_of};
 use crate::units::names::Named;
+use crate::units::preview;
 
 /// The places of the records that would change, before and afterwards.
 pub(crate) fn places_in(accepted: &v1::Accepted) -> Vec<(v1::Place, Option<v1::Date>)> {
@@ -27,8 +28,9 @@ pub(crate) fn text(accepted: &v1::Accepted, units: &Named) -> String {
             text += &record(before, after, units);
         }
     }
+    text += &preview::text(effects);
     if effects.more {
-        text += "\n\nMore records would change than can be listed.";
+        text += "\n\nMore would change than can be listed.";
     }
     text.extend(effects.households.iter().map(household));
     for card in &effects.cards {
@@ -43,6 +45,13 @@ pub(crate) fn text(accepted: &v1::Accepted, units: &Named) -> String {
             "\n\nCard file {} of PIN {} {change}{outdated}.",
             card.card, card.pin
         );
+    }
+    if effects.move_waits {
+        text += "\n\nThe request would stay open until every old ward has confirmed it.";
+    }
+    if effects.entry_repeated {
+        text += "\n\nWarning: the same event has already been entered for this person and day, \
+                 perhaps under another document number.";
     }
     if effects.certificate_used {
         text += "\n\nWarning: another entry of this office and year cites the same certificate \
@@ -133,8 +142,21 @@ fn household(effect: &v1::HouseholdEffect) -> String {
         0 => format!("\n\nA new household would have {after} members{head}."),
         id => format!("\n\nHousehold {id} has {before} members, and would have {after}{head}."),
     };
+    text.extend(effect.corrected.iter().map(corrected));
     text.extend(effect.overruled.iter().map(overruled));
     text
+}
+
+fn corrected(effect: &v1::RelationEffect) -> String {
+    let shown = |relation: v1::Relation, text: &str| match text {
+        "" => word(relation.as_str_name(), "RELATION_").replace('_', " "),
+        _ => text.to_owned(),
+    };
+    format!(
+        "\nThe relation to the head is {}, and would be {}.",
+        printable(&shown(effect.before(), &effect.before_text)),
+        printable(&shown(effect.after(), &effect.after_text)),
+    )
 }
 
 fn overruled(member: &v1::OverruledRelation) -> String {

@@ -31,6 +31,8 @@ pub(super) fn remarks(version: &v1::PersonVersion, relations: &[v1::CorrectedRel
             Some(day) => format!("of version {}, new date {}", it.version, date(&day)),
             None => format!("of version {}", it.version),
         }),
+        (revision.corrects_document != 0)
+            .then(|| format!("of version {}", revision.corrects_document)),
         (!revision.entered_under.is_empty())
             .then(|| format!("under PIN {}", revision.entered_under)),
         corrected.map(|it| {

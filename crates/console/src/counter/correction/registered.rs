@@ -4,7 +4,7 @@
 use banyan_domain::engine::Feature;
 use banyan_wire::person::{Entry, Slot, set_stay_street, slot};
 use banyan_wire::v1::{self, ErrorDetail};
-use maud::Markup;
+use maud::Html;
 
 use crate::counter::households::{head_notice, read_members};
 use crate::form::Field;
@@ -69,9 +69,9 @@ impl Chosen {
     }
 
     /// Names the head while the officer chooses or reviews a relation.
-    pub(super) async fn notice(self, page: &Page, subject: &v1::PersonVersion) -> Markup {
+    pub(super) async fn notice(self, page: &Page, subject: &v1::PersonVersion) -> Html {
         if !self.relation {
-            return Markup::default();
+            return Html::default();
         }
         head_notice(page, subject).await.unwrap_or_default()
     }

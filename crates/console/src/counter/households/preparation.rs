@@ -3,7 +3,7 @@
 use banyan_domain::PersonRef;
 use banyan_wire::errors::Code;
 use banyan_wire::v1;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::members::{ASKS, MEMBER_PARTS, NUMBER, set_member};
 use super::read_members;
@@ -17,34 +17,42 @@ pub(in crate::counter) async fn prepare(
     page: &Page,
     input: &mut Input,
     draft: fn(&Page, &mut Input) -> Draft,
-) -> Result<Markup, Failure> {
+) -> Result<Html, Failure> {
     if input.is_new() && input.checked("again") {
         repeat(moves::read(page, input.number("again")).await?, input);
     }
-    if matches!(input.get("step"), "check" | "review") && page.service().has_level_three() {
-        input.set(ASKS, "");
-        let (_, kind) = draft(page, input);
-        let asks = match page.dry_run(input.get("key"), input.command(kind)).await {
-            // A newborn from another area shows no record, but joins the household at once.
-            Ok(it) => it.effects.is_some_and(|it| {
-                it.records.is_empty() && it.outside.is_empty() && it.households.is_empty()
-            }),
-            // The key is used if an earlier attempt has saved this form as a request.
-            Err(detail) => {
-                detail
-                    .causes
-                    .iter()
-                    .any(|it| it.reason == "denial.home_elsewhere")
-                    || detail.known_code() == Some(Code::IdempotencyKeyReused)
-            }
-        };
-        input.set(ASKS, if asks { "on" } else { "" });
+    if !matches!(input.get("step"), "check" | "review") || !page.service().has_level_three() {
+        return Ok(Html::default());
     }
-    Ok(html! { @if input.checked(ASKS) { p.notice.warn { (page.t("moves.request_note")) } } })
+    input.set(ASKS, "");
+    let (_, kind) = draft(page, input);
+    let is_stay = matches!(kind, v1::command::Kind::RegisterStay(_));
+    let outcome = page.dry_run(input.get("key"), input.command(kind)).await;
+    // The key is used if an earlier attempt has saved this form as a request.
+    let asks = outcome.as_ref().is_err_and(|detail| {
+        let mut causes = detail.causes.iter();
+        causes.any(|it| it.reason == "denial.home_elsewhere")
+            || detail.known_code() == Some(Code::IdempotencyKeyReused)
+    });
+    input.set(ASKS, if asks { "on" } else { "" });
+    // The review shows no record of a person from another area, so it needs a sentence instead.
+    let effects = outcome.ok().and_then(|accepted| accepted.effects);
+    let is_at_once = effects.is_some_and(|it| !it.move_waits && it.records.is_empty());
+    if is_at_once && !is_stay {
+        // The old ward learns of a move only from a request, even if it need not confirm it.
+        input.set(ASKS, "on");
+        let (_, request) = draft(page, input);
+        let outcome = page.dry_run(input.get("key"), input.command(request)).await;
+        let effects = outcome.ok().and_then(|accepted| accepted.effects);
+        if effects.is_none_or(|it| it.move_waits) {
+            input.set(ASKS, "");
+        }
+    }
+    Ok(html! { @if is_at_once { p.notice { (page.t("moves.at_once")) } } })
 }
 
 /// Names the head of the household that the form joins, if the officer may read it.
-pub(in crate::counter) async fn name_head(page: &Page, input: &Input) -> Option<Markup> {
+pub(in crate::counter) async fn name_head(page: &Page, input: &Input) -> Option<Html> {
     let number = input.digits("other_pin");
     if matches!(input.get("step"), "confirm" | "queue") || PersonRef::parse(&number).is_err() {
         return None;
@@ -58,7 +66,7 @@ pub(in crate::counter) async fn name_head(page: &Page, input: &Input) -> Option<
 pub(in crate::counter) async fn head_notice(
     page: &Page,
     member: &v1::PersonVersion,
-) -> Option<Markup> {
+) -> Option<Html> {
     let members = read_members(page, member).await.ok()?;
     let head = members
         .iter()

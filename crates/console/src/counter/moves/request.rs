@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use banyan_domain::{CommandName, PersonId};
 use banyan_wire::v1::{self, MoveState, MoverState, command::Kind};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{LISTS, form_of, path, read};
 use crate::counter::{OFFICES, tenants};
@@ -59,7 +59,7 @@ pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
             button.button.secondary type="button" data-print { (page.t("saved.print")) }
         }
     };
-    Ok(page.render(&page.tf("moves.numbered", &[&request.number]), body))
+    Ok(page.render(&super::title(&page, &request), body))
 }
 
 pub(in crate::counter) async fn answer(
@@ -110,7 +110,7 @@ pub(in crate::counter) async fn answer(
     Ok(ui::redirect(&path(request.number)))
 }
 
-async fn details(page: &Page, request: &v1::Move) -> Markup {
+async fn details(page: &Page, request: &v1::Move) -> Html {
     let asked = request.request.clone().unwrap_or_default();
     let host = match asked.other_pin.as_str() {
         "" => String::new(),
@@ -165,7 +165,7 @@ async fn details(page: &Page, request: &v1::Move) -> Markup {
     }
 }
 
-fn mover_cells(page: &Page, mover: &v1::Mover, relation: String) -> Markup {
+fn mover_cells(page: &Page, mover: &v1::Mover, relation: String) -> Html {
     let readable = page
         .service()
         .person_reference(page.actor(), PersonId(mover.person_id));

@@ -3,6 +3,7 @@
 #[path = "../../../../../chaos-tests/compatibility/pin.rs"]
 mod pin;
 
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::path::Path;
 
@@ -11,7 +12,7 @@ use banyan_domain::registers::attachments;
 use banyan_domain::residence::moves;
 use banyan_domain::sharing::directory;
 use banyan_domain::values::reasons;
-use banyan_domain::{MergeObstacle, Rejection, Text, UnitProblem, VoidRule, cards, law};
+use banyan_domain::{FIELDS, MergeObstacle, Rejection, Text, UnitProblem, VoidRule, cards, law};
 use banyan_wire::errors::{Kind, rejected_to_wire};
 
 use super::*;
@@ -81,6 +82,121 @@ fn every_rejection_rule_denial_and_fault_is_translated() {
         .chain(rejections.map(|it| it.name().to_owned()));
     let missing = Vec::from_iter(keys.filter(|key| Language::Vietnamese.find(key).is_none()));
     assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn no_refusal_is_empty_or_shows_internals_in_either_language() {
+    const INTERNALS: [&str; 6] = ["_", "barrier", "position", "same key", "os error", "docs/"];
+    let causes = reason_codes().into_iter().map(|it| format!("cause.{it}"));
+    let names = Code::ALL.iter().map(|code| code.name().to_owned());
+    let keys = causes.chain(names.filter(|name| Language::English.find(name).is_some()));
+    let mut bad = Vec::new();
+    for key in keys {
+        for language in [Language::English, Language::Vietnamese] {
+            // Clerks see this heading in an exported list.
+            let text = language
+                .find(&key)
+                .unwrap_or_default()
+                .replace("(record_version)", "");
+            // An underscore on its own is an allowed sign, not part of a name.
+            let text = text.replace(" _", "").to_lowercase();
+            if !text.contains(char::is_alphabetic)
+                || INTERNALS.iter().any(|word| text.contains(*word))
+            {
+                bad.push(format!("{key}: {text}"));
+            }
+        }
+        let refusal = key.strip_prefix("cause.").unwrap_or(&key);
+        // These appear at the field or cell to correct, or only add to another sentence.
+        let needs_none = ["fault.", "import.", "sign_in.", "entry."]
+            .iter()
+            .any(|family| refusal.starts_with(*family));
+        let shown = Language::English.with_step(Language::English.t(&key), refusal);
+        if !needs_none && !names_a_step(&shown) {
+            bad.push(format!(
+                "{key} names no step; add one, or see next_steps.rs"
+            ));
+        }
+    }
+    for part in parts_of_fault_paths() {
+        if Language::English.part_label(&part).is_none() {
+            bad.push(format!("{part} has no label in fault_fields.txt"));
+        }
+    }
+    assert!(bad.is_empty(), "{bad:#?}");
+}
+
+/// Whether a clause begins with an instruction.
+fn names_a_step(text: &str) -> bool {
+    const VERBS: &str = "add apply appoint ask attach capture check choose compare complete confirm \
+        contact continue correct decide end enter give go have keep leave look \
+        narrow notify open part print produce record refuse register release reload \
+        remove return save scan send separate sign spoil start take tell try undo \
+        upgrade upload use wait withdraw";
+    let text = text.to_lowercase();
+    text.split(['.', ';', ':', ',']).any(|clause| {
+        let mut words = clause.split_whitespace();
+        let first = words.find(|it| !["first", "otherwise", "and", "or", "then"].contains(it));
+        VERBS.split(' ').any(|verb| first == Some(verb))
+    })
+}
+
+/// The parts of the paths that the parsers of commands and the comparison of rows can name.
+fn parts_of_fault_paths() -> BTreeSet<String> {
+    // No page shows the faults of stored records.
+    let wire = source_of("wire/src")
+        .replace(&source_of("wire/src/record"), "")
+        .replace(include_str!("../../../../wire/src/record.rs"), "");
+    let source = String::from_iter((wire + &source_of("domain/src")).split_whitespace());
+    let calls = ["Fault::new(", ".at(", "at_path("]
+        .into_iter()
+        .flat_map(|call| source.split(call).skip(1));
+    let gathered = source
+        .split("gather.")
+        .skip(1)
+        .filter_map(|it| Some(it.split_once('(')?.1));
+    let paths = calls
+        .chain(gathered)
+        .filter_map(|it| Some(it.strip_prefix('"')?.split_once('"')?.0));
+    let parts = paths
+        .chain(FIELDS.iter().map(|it| it.name))
+        .flat_map(|path| path.split('.'));
+    let parts = BTreeSet::from_iter(
+        parts
+            .filter(|it| !["", "data"].contains(it))
+            .map(str::to_owned),
+    );
+    assert!(parts.contains("guests"));
+    parts
+}
+
+#[test]
+fn a_step_follows_its_refusal_and_a_path_is_never_shown() {
+    let english = Language::English;
+    for refusal in next_steps::STEPS.iter().flat_map(|(_, all)| all.split(' ')) {
+        let text = english
+            .find(refusal)
+            .or_else(|| english.find(&format!("cause.{refusal}")));
+        assert!(text.is_some(), "{refusal} is no refusal");
+        assert!(!text.is_some_and(names_a_step), "{refusal} has two steps");
+    }
+    let detail = ErrorDetail::new(Code::LinkRefused, "").because("rule.one_spouse", &[]);
+    let step = english.t("next_step.records");
+    assert!(english.error_text(&detail).ends_with(step));
+    assert!(
+        english
+            .explain(&detail, detail.causes.first())
+            .ends_with(step)
+    );
+    assert!(english.explain(&detail, None).ends_with(step));
+    assert_eq!(
+        english.field_label("guests[1].passport"),
+        "Guests – Passport"
+    );
+    assert_eq!(
+        english.fields(&["of_a_newer_release".to_owned()]),
+        "Another item"
+    );
 }
 
 /// Most reason codes are made from the names of variants, so a rename would change the API.

@@ -3,13 +3,13 @@
 use super::require;
 use super::writer::Writer;
 use crate::cards::{
-    BiometricFinding, BiometricStop, Card, CardKey, CardRule, CardSettings, CardState, CardStep,
-    CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
+    BiometricFinding, BiometricStop, Capture, Card, CardKey, CardRule, CardSettings, CardState,
+    CardStep, CardValue, CardView as _, Enrolment, EnrolmentProgress, FindingKind, MatchResult,
     MatchingField, MatchingMode, MissingReason, ReviewDecision, SubjectId, is_small_child,
 };
 use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
-use crate::{PersonVersion, Principal, Timestamp, ViewFault};
+use crate::{CommandName, PersonVersion, Principal, Timestamp, VersionNumber, ViewFault};
 
 /// A file with this many findings takes no further capture or holder check.
 const FINDINGS_MAX: usize = 100;
@@ -67,6 +67,58 @@ pub(super) fn gate(
     Ok(rules
         .into_iter()
         .find_map(|(rule, broken)| broken.then_some(rule)))
+}
+
+/// The rule that forbids a decision to an officer whose images the latest capture has kept.
+pub(super) fn own_images(
+    work: &Work<'_>,
+    step: &CardStep,
+    card: &Card,
+) -> Result<Option<CardRule>, ViewFault> {
+    let rule = match step {
+        CardStep::Approve => CardRule::OwnCapture,
+        CardStep::Review(_) => CardRule::OwnFinding,
+        _ => return Ok(None),
+    };
+    let latest = card.capture.as_ref();
+    let Some(latest) = latest.filter(|it| it.round > 1 && work.has(Feature::KeptImages)) else {
+        return Ok(None);
+    };
+    let is_kept = |old: Capture| {
+        let mut images = old.images.iter();
+        images.any(|(position, hash)| latest.images.get(position) == Some(hash))
+    };
+    let mut was_own = false;
+    for version in 1..=card.version.get() {
+        let event = work.view.card_event(card.id, VersionNumber(version))?;
+        if event.provenance.command == CommandName::CaptureCard {
+            if was_own && event.superseded.is_some_and(is_kept) {
+                return Ok(Some(rule));
+            }
+            was_own = event.provenance.actor.principal == work.envelope.actor.principal;
+        }
+    }
+    Ok(None)
+}
+
+/// Refuses a capture that only a small child may have.
+pub(super) fn check_age(
+    work: &Work<'_>,
+    person: &PersonVersion,
+    capture: &Capture,
+) -> Result<(), CardRule> {
+    if is_small_child(person.data.birth_date, work.today()) {
+        return Ok(());
+    }
+    require(capture.has_portrait(), CardRule::PortraitNeeded)?;
+    let cites_age = capture
+        .missing
+        .values()
+        .any(|it| *it == MissingReason::TooYoung);
+    require(
+        !(cites_age && work.has(Feature::AgeExcuseAtCapture)),
+        CardRule::OldEnoughForPrints,
+    )
 }
 
 /// Whether the capture lacks prints for no other reason than the applicant's age.
@@ -221,6 +273,8 @@ pub(super) fn review(
         finding.decision.get_or_insert(decision);
     }
     Ok(if rejects {
+        // The findings explain this rejection, not an earlier return.
+        card.objection = None;
         CardState::Rejected
     } else {
         card.state

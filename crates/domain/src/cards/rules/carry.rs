@@ -98,6 +98,7 @@ fn commands(
                 expected_version: None,
                 serial: own.serial(),
                 reason: Some(carried_reason()?),
+                objection: None,
                 step,
             };
             commands.push((

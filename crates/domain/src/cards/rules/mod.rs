@@ -16,7 +16,7 @@ pub(crate) use register::Cards;
 use crate::cards::{
     Approval, Calendar, Card, CardCommand, CardGround, CardId, CardKey, CardRule, CardSettings,
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
-    has_revoked_signer, is_small_child, revoked_signers,
+    has_revoked_signer, revoked_signers,
 };
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
@@ -29,7 +29,7 @@ use crate::{
 };
 
 pub(crate) fn decide(work: &Work<'_>, command: &CardCommand) -> Decided {
-    if work.features.level < command.step.feature_level() {
+    if work.features.level < command.feature_level() {
         return refuse(CardRule::NotEnabled, None);
     }
     let Some(person) = work.person(&command.pin)? else {
@@ -95,7 +95,8 @@ pub(crate) fn decide(work: &Work<'_>, command: &CardCommand) -> Decided {
     {
         return refuse(rule, Some(&before));
     }
-    if let Some(rule) = biometrics::gate(work, &command.step, &person, &before)? {
+    let gated = biometrics::gate(work, &command.step, &person, &before)?;
+    if let Some(rule) = gated.or(biometrics::own_images(work, &command.step, &before)?) {
         return refuse(rule, Some(&before));
     }
     if command.step == CardStep::Approve
@@ -288,6 +289,7 @@ fn new_file(
         has_dated_places: false,
         signer: None,
         specimen: false,
+        objection: None,
     })
 }
 
@@ -316,18 +318,21 @@ fn advance(
     Ok(match (&command.step, card.state) {
         (CardStep::Capture(capture), Received | Captured | Returned) => {
             require(card.next_round() == Some(capture.round), CardRule::Round)?;
-            require(
-                capture.has_portrait() || is_small_child(person.data.birth_date, today),
-                CardRule::PortraitNeeded,
-            )?;
+            biometrics::check_age(work, person, capture)?;
             card.capture = Some(capture.clone());
             card.captured_by = Some(principal.clone());
             Captured
         }
         (CardStep::Check, Captured | Returned) => Checked,
-        (CardStep::Return, Captured | Checked | Approved | Printing | Produced) => Returned,
+        (CardStep::Return, Captured | Checked | Approved | Printing | Produced) => {
+            card.objection = command.objection;
+            Returned
+        }
         (CardStep::Withdraw, state) if state.is_open() => CardState::Withdrawn,
-        (CardStep::Reject, state) if state.is_open() => CardState::Rejected,
+        (CardStep::Reject, state) if state.is_open() => {
+            card.objection = command.objection;
+            CardState::Rejected
+        }
         (CardStep::Approve, Checked) => {
             require(
                 card.captured_by.as_ref() != Some(principal),

@@ -58,6 +58,9 @@ impl<'a> Writer<'a> {
             .filter(|_| card.state == CardState::Printing);
         card.signer = card.signer.filter(|_| card.serial().is_some());
         card.specimen &= card.serial().is_some();
+        card.objection = card
+            .objection
+            .filter(|_| matches!(card.state, CardState::Returned | CardState::Rejected));
         card.digest = card.digest.filter(|_| card.serial().is_some());
         card.checks
             .holder_until

@@ -10,6 +10,7 @@ mod corrections;
 mod couples;
 pub(crate) mod dates;
 mod derive;
+mod dropped;
 mod entry;
 mod heads;
 mod household;
@@ -23,14 +24,17 @@ mod origin;
 mod parents;
 mod registered;
 mod relations;
+mod relinked;
 pub(crate) mod waiting;
 
 pub(crate) use assumed::may_rest_on_assumption;
+pub(crate) use dropped::may_lack_details;
+pub(crate) use entry::RELATIVES;
 pub(crate) use lifted::may_have_met_limit;
 pub(crate) use members::{lacks_number, listed_tie};
-pub(crate) use nationality::lacks_nationality;
 pub(crate) use neighbours::neighbours;
 pub(crate) use numbers::is_member;
+pub(crate) use relinked::may_lack_relative;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -106,6 +110,7 @@ pub(crate) fn restore(
     let family = Family::new(work, &mut change);
     match repair {
         Repair::HouseholdNumberKept => family.follow_stored_number(person)?,
+        Repair::RelativeRelinked => family.follow_lost_relatives(person)?,
         Repair::LimitLifted => family.follow_lifted_limits(person)?,
         Repair::FamilyRechecked => family.follow_assumptions(person)?,
         Repair::WaitingMemberSettled => family.follow_waiting(person)?,

@@ -310,6 +310,9 @@ commands! {
     /// Withdraws a reform that is not yet in force.
     WithdrawReform = 123: Units, Centre, RELEASE_0_4, &[Basis::LocalGovernment], AUTHORITY,
         By(ReformUnits);
+    /// Corrects the number of an entry's source document.
+    CorrectDocument = 130: Persons, Offices, RELEASE_0_5, &[Basis::Correction], ANY,
+        By(CorrectDocument);
 }
 
 impl CommandName {

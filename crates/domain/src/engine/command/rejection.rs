@@ -219,6 +219,9 @@ pub enum Rejection {
         /// Dotted path of the field.
         field: String,
     },
+    /// The record already says all that the command states.
+    #[error("the command would change nothing")]
+    NothingToChange,
     /// A rule of the card life cycle forbids the step.
     #[error("{}{}", .rule.message(), in_state(*.state))]
     CardRefused {
@@ -378,6 +381,7 @@ impl Rejection {
             Self::NotLinked => "NOT_LINKED",
             Self::LinksFull => "LINKS_FULL",
             Self::HeldByLink { .. } => "HELD_BY_LINK",
+            Self::NothingToChange => "NOTHING_TO_CHANGE",
             Self::NotChangeable { .. } => "NOT_CHANGEABLE",
             Self::CountryNumberTaken { .. } => "COUNTRY_NUMBER_TAKEN",
             Self::ItemNotListed { .. } => "ITEM_NOT_LISTED",

@@ -142,6 +142,20 @@ impl Change {
             .any(|it| it.date.is_none() && it.event.provenance.command == command)
     }
 
+    /// Whether this only adds versions to existing records, and leaves their data and links alone.
+    pub(crate) fn may_be_empty(&self) -> bool {
+        let repeats = |Staged { before, after, .. }: &Staged| {
+            before
+                .as_ref()
+                .is_some_and(|it| it.data == after.data && it.links == after.links)
+        };
+        self.accepted.is_none()
+            && self.amends.is_none()
+            && self.first.is_empty()
+            && self.last.is_empty()
+            && self.records.iter().all(repeats)
+    }
+
     /// The PINs that this change binds, each with its holder.
     pub(crate) fn bound_pins(&self) -> impl Iterator<Item = (Pin, PersonId)> {
         self.first

@@ -10,6 +10,7 @@ pub(crate) mod candidates;
 pub(crate) mod change;
 mod concerned;
 mod expiry;
+pub(crate) mod no_effect;
 mod prefetch;
 pub(crate) mod reads;
 pub(crate) mod retries;
@@ -32,7 +33,7 @@ use crate::civil::rules::{birth, death, families, link, unregistered};
 use crate::engine::audit::{AuditRecord, Decision};
 use crate::engine::command::idempotency::IdempotencyKey;
 use crate::engine::command::outcome::{Accepted, AuthorisedScope, Outcome, StoredOutcome, Verdict};
-use crate::engine::command::provenance::{DocumentKind, FormKey};
+use crate::engine::command::provenance::{DocumentKind, FormKey, SourceDocument};
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Command, Envelope};
 use crate::engine::gates::Feature;
@@ -161,7 +162,7 @@ fn conclude(
         Known::Decided(first) => (first, Decision::Replayed),
     };
     let person = concerned(work, &answer)?;
-    let audit = audit(context, work.envelope, decision, &answer, person, work.time);
+    let audit = audit(context, work, decision, &answer, person, work.time);
     Ok(Transition {
         mutations: vec![audit, Mutation::PutCounters(work.counters)],
         outcome: answer,
@@ -231,6 +232,7 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
             Command::NotifyStay(command) => notice::enter(work, command)?,
             Command::AmendStay(command) => notice::amend(work, command)?,
             Command::RevertEvent(command) => reversal::decide(work, command)?,
+            Command::CorrectDocument(command) => reversal::document::decide(work, command)?,
             Command::WithdrawReform(command) => reform::withdraw(work, command)?,
             Command::ReformUnits(command) => reform::decide(work, command)?,
             Command::Duplicate(command)
@@ -270,7 +272,11 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
         Ok(mut change) => families::follow(work, &mut change)?.map(|()| change),
         refused => refused,
     };
-    let (mut mutations, outcome, decision) = match decided {
+    let finished = match decided {
+        Ok(change) => no_effect::finish(work, change, &mut counters)?,
+        Err(rejection) => Err(rejection),
+    };
+    let (mut mutations, outcome, decision) = match finished {
         Err(rejection) => {
             let decision = Decision::Rejected(rejection.name().to_owned());
             (
@@ -279,13 +285,10 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
                 decision,
             )
         }
-        Ok(change) => {
-            let (accepted, mutations) = change.finish(work, &mut counters)?;
-            (mutations, outcome(work, Ok(accepted)), Decision::Accepted)
-        }
+        Ok((accepted, mutations)) => (mutations, outcome(work, Ok(accepted)), Decision::Accepted),
     };
     let person = concerned(work, &outcome)?;
-    mutations.push(audit(context, envelope, decision, &outcome, person, time));
+    mutations.push(audit(context, work, decision, &outcome, person, time));
     mutations.push(Mutation::PutOutcome {
         principal: envelope.actor.principal.clone(),
         key: envelope.key,
@@ -506,20 +509,36 @@ pub(crate) fn form_key(units: &Units, envelope: &Envelope) -> FormKey {
     FormKey::of(units, &envelope.actor.role, &head.office, &head.document)
 }
 
+/// The source document of an accepted command whose result has no provenance.
+fn audited_document(work: &Work<'_>, decision: &Decision) -> Option<SourceDocument> {
+    let lacks_provenance = match &work.envelope.command {
+        Command::AnswerMove(_) | Command::CorrectionRequest(_) => true,
+        // No read returns a withdrawn stay.
+        Command::AmendStay(amendment) => amendment.until.is_none(),
+        // The matcher reports its progress without a document of its own.
+        Command::ConfigureCards(settings) => settings.enrolment.is_none(),
+        _ => false,
+    };
+    (lacks_provenance && *decision == Decision::Accepted && work.has(Feature::AuditedDocuments))
+        .then(|| work.envelope.head.document.clone())
+}
+
 pub(crate) fn audit(
     context: &ApplyContext,
-    envelope: &Envelope,
+    work: &Work<'_>,
     decision: Decision,
     outcome: &Outcome,
     person: Option<PersonId>,
     time: Timestamp,
 ) -> Mutation {
+    let envelope = work.envelope;
     let made = outcome.result.as_ref().ok().and_then(Accepted::version);
     Mutation::AppendAudit(Box::new(AuditRecord {
         position: context.position,
         ordinal: context.ordinal,
         actor: envelope.actor.clone(),
         office: envelope.head.office.clone(),
+        document: audited_document(work, &decision),
         command: envelope.command.name(),
         decision,
         person,

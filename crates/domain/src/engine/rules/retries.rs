@@ -252,6 +252,9 @@ fn allowed_again(
         (Command::RevertEvent(command), Some(judged), _) => {
             return crate::mistakes::rules::reversal::may_repeat(work, command, judged, day);
         }
+        (Command::CorrectDocument(command), Some(judged), _) => {
+            return crate::mistakes::rules::reversal::document::may_ask(work, command, judged);
+        }
         (Command::NotifyStay(command), ..) => notice::told_of(&command.place, day),
         (Command::AmendStay(command), guest, _) if guest.is_some() || command.pin.is_none() => {
             return notice::may_amend(work, command, guest.as_ref(), day);
@@ -330,6 +333,7 @@ fn of_one<'a>(
         }
         // `allowed_again` handles these, unless they were rejected before their records were read.
         Command::RevertEvent(_)
+        | Command::CorrectDocument(_)
         | Command::AnnulDeath(_)
         | Command::LinkPersons(_)
         | Command::EndLink(_)

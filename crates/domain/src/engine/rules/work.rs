@@ -146,7 +146,8 @@ impl<'a> Work<'a> {
             && self.has(Feature::MisissuedPins)
     }
 
-    /// The key under which the index holds the document of a record's first version.
+    /// The key under which the index holds the document of a record's first version. Pass that
+    /// [with its right document](PersonVersion::with_right_document).
     pub(crate) fn document_key(&self, first: &PersonVersion) -> Result<FormKey, ViewFault> {
         let level = self.features.index_level(first.person);
         Ok(document_key(first, self.view.units()?, level))
@@ -298,6 +299,7 @@ impl<'a> Work<'a> {
                 amends: None,
                 entered_under: None,
                 update: self.update_mark(),
+                corrects_document: None,
                 ..current.revision
             },
         }

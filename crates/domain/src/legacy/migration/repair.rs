@@ -24,8 +24,8 @@ coded! {
         VoidRequested = 5 "void_requested",
         /// The family and the household are derived from the entered facts.
         FamilyDerived = 6 "family_derived",
-        /// A registered relative shows the nationality that level 4 left out.
-        NationalityRestored = 7 "nationality_restored",
+        /// A relative regains the nationality or CMND that an earlier level left out.
+        RelativeRestored = 7 "relative_restored",
         /// A person who waits for a household regains the number that level 4 left out.
         HouseholdNumberRestored = 8 "household_number_restored",
         /// A record gains the household, links or finding that an earlier limit kept from it.
@@ -36,6 +36,8 @@ coded! {
         WaitingMemberSettled = 12 "waiting_member_settled",
         /// A member is listed under the household's number, which a move may have dropped.
         HouseholdNumberKept = 20 "household_number_kept",
+        /// A record regains a stated parent or spouse whom level 4 left out, and the link to them.
+        RelativeRelinked = 21 "relative_relinked",
     }
 }
 
@@ -53,7 +55,8 @@ impl Repair {
             Self::ChangeRestored => Feature::Timeline,
             Self::VoidRequested => Feature::DeletionIsRequest,
             Self::FamilyDerived => Feature::DerivedFamily,
-            Self::NationalityRestored => Feature::RelativeNationality,
+            Self::RelativeRelinked => Feature::DroppedRelatives,
+            Self::RelativeRestored => Feature::DroppedDetails,
             Self::HouseholdNumberRestored => Feature::WaitingKeepsNumber,
             Self::HouseholdNumberKept => Feature::HouseholdNumbers,
             Self::LimitLifted => Feature::CandidateLimits,
@@ -72,7 +75,8 @@ impl Repair {
             Self::ChangeRestored => "restored the change with the latest effective date",
             Self::VoidRequested => "deleted by another system",
             Self::FamilyDerived => "derived the family from the entered facts",
-            Self::NationalityRestored => "restored the nationality of a registered relative",
+            Self::RelativeRelinked => "restored a parent or spouse whom a form names",
+            Self::RelativeRestored => "restored the nationality or CMND of a relative",
             Self::HouseholdNumberRestored => "restored the household number of the form",
             Self::HouseholdNumberKept => "listed the member under the number of the household",
             Self::LimitLifted => "derived the family again after a limit was lifted",

@@ -310,9 +310,9 @@ fn obstacles(
     merged: &PersonVersion,
 ) -> Result<Vec<MergeObstacle>, ViewFault> {
     let (one, other) = (&kept.data, &closed.data);
-    let same = one.name.matches(&other.name, work.features.level)
-        && one.birth_date == other.birth_date
-        && one.sex == other.sex;
+    let name = !one.name.matches(&other.name, work.features.level);
+    let (born, sex) = (one.birth_date != other.birth_date, one.sex != other.sex);
+    let names_fields = work.has(Feature::MergeNamesFields);
     let died = |version: &PersonVersion| {
         let death = version.death.as_ref();
         death.map(|death| (death.kind, death.date))
@@ -338,7 +338,13 @@ fn obstacles(
     let holds_another = closed.closed_records().next().is_some();
     let to_each_other = kept.links.iter().any(linked);
     let obstacles = [
-        (MergeObstacle::Identity, !same),
+        (
+            MergeObstacle::Identity,
+            !names_fields && (name || born || sex),
+        ),
+        (MergeObstacle::Name, names_fields && name),
+        (MergeObstacle::BirthDate, names_fields && born),
+        (MergeObstacle::Sex, names_fields && sex),
         (MergeObstacle::LifeStatus, died(kept) != died(closed)),
         (MergeObstacle::LinkedToEachOther, to_each_other),
         (MergeObstacle::Parents, too_many),

@@ -8,6 +8,7 @@ use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
 use crate::legacy::level_1::link_reassignment;
+use crate::legacy::migration::Repair;
 use crate::mistakes::parted::filled_by;
 use crate::person::rules::correction;
 use crate::person::timeline::Item;
@@ -401,11 +402,47 @@ impl Filling {
         filled: VersionNumber,
     ) -> Result<Self, ViewFault> {
         let read = |number| families::opened(work, &work.version_at(kept, number)?);
-        Ok(Self {
+        let mut filling = Self {
             then: read(filled)?,
             before: read(VersionNumber(filled.get().saturating_sub(1)))?,
             is_derived: work.has(Feature::DerivedFamily),
-        })
+        };
+        if work.has(Feature::DroppedDetails) {
+            for [later, earlier] in work.history(kept)?.array_windows().rev() {
+                let restores = matches!(
+                    Repair::of(later),
+                    Some(Repair::RelativeRelinked | Repair::RelativeRestored)
+                );
+                if restores && later.version > filled {
+                    filling.follow_repair(work, earlier, later)?;
+                }
+            }
+        }
+        Ok(filling)
+    }
+
+    /// Adds what a repair has restored to relatives since, so that it counts as no later change.
+    fn follow_repair(
+        &mut self,
+        work: &Work<'_>,
+        unrepaired: &PersonVersion,
+        repaired: &PersonVersion,
+    ) -> Result<(), ViewFault> {
+        let (person, filled) = (self.then.person, self.then.version);
+        let unrepaired = families::opened(work, unrepaired)?;
+        let shown_before = work.version_at(person, self.before.version)?;
+        let shown_then = work.version_at(person, filled)?;
+        for (field, _) in families::RELATIVES {
+            // If the merge changed the relative, the details may be from the closed record.
+            let is_own = is_same(&shown_before, &shown_then, &[field]);
+            let before = is_own.then_some(&mut self.before);
+            for version in before.into_iter().chain([&mut self.then]) {
+                if is_same(version, &unrepaired, &[field]) {
+                    Arc::make_mut(&mut version.data).copy_field(field, repaired.stating(field));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Whether a later version still has a home that the merge gave it.

@@ -6,6 +6,7 @@
 
 mod authority;
 mod death;
+pub(crate) mod document;
 mod event;
 pub(crate) mod exactness;
 mod fields;

@@ -184,7 +184,7 @@ fn void(
     change.kin(others.changed());
     change.households = households;
     if let Some(first) = versions.last() {
-        let form = work.document_key(first)?;
+        let form = work.document_key(&first.with_right_document(versions.iter()))?;
         change.then([Mutation::UnbindForm { form }]);
     }
     let cmnd = current.data.cmnd.filter(|_| !current.is_test());

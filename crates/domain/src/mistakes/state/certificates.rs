@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::documents::corrected_entry;
 use crate::engine::gates::Feature;
 use crate::indexes::certificate_term;
 use crate::mistakes::Standing;
@@ -14,10 +15,16 @@ use crate::{CommandName, Mutation, PersonVersion, View, ViewFault};
 /// # Errors
 /// The state could not be read.
 pub fn cites_used_certificate(view: &dyn View, mutations: &[Mutation]) -> Result<bool, ViewFault> {
-    let parties = Vec::from_iter(mutations.iter().filter_map(|mutation| match mutation {
-        Mutation::PutVersion(version) => Some((&**version, certificate_term(version)?)),
-        _ => None,
-    }));
+    let mut citing = Vec::new();
+    for mutation in mutations {
+        if let Mutation::PutVersion(version) = mutation {
+            let entry = corrected_entry(view, version)?;
+            let entry = entry.as_ref().unwrap_or(&**version);
+            citing.push(entry.with_right_document([&**version]));
+        }
+    }
+    let parties = citing.iter();
+    let parties = Vec::from_iter(parties.filter_map(|it| Some((it, certificate_term(it)?))));
     let Some(&(new, term)) = parties.first() else {
         return Ok(false);
     };
@@ -40,11 +47,14 @@ pub fn cites_used_certificate(view: &dyn View, mutations: &[Mutation]) -> Result
         if versions.first().is_none_or(PersonVersion::is_closed) {
             continue;
         }
-        for old in versions.iter().filter(|old| is_same_book(old)) {
+        let entries = versions
+            .iter()
+            .map(|old| old.with_right_document(&versions));
+        for old in entries.filter(|old| is_same_book(old)) {
             let key = (old.provenance.position, old.key);
             let event: &mut Earlier = events.entry(key).or_default();
             event.has_others |= !is_party;
-            event.is_taken_back |= is_taken_back(old, &versions);
+            event.is_taken_back |= is_taken_back(&old, &versions);
         }
     }
     Ok(events.values().any(|it| it.has_others && !it.is_taken_back))

@@ -11,12 +11,14 @@
 mod age;
 mod changes;
 mod content;
+mod heads;
 pub(crate) mod likeness;
 mod mended;
 mod namesakes;
 mod nation;
 mod overlay;
 pub(crate) mod precision;
+mod referrals;
 mod registered;
 mod source;
 
@@ -37,6 +39,7 @@ use namesakes::Bearers;
 pub use namesakes::Namesakes;
 pub use nation::{Description, PossibleMatch};
 use overlay::Overlay;
+pub use referrals::{referral_id, referral_prefix};
 
 /// The rivals of one row that are compared. A row with so many may have more.
 pub const RIVALS_MAX: usize = 32;
@@ -139,12 +142,17 @@ pub enum RowDoubt {
     )]
     RegisteredNumber,
     #[error(
+        "differs from the head or relation that an office has registered: correct the row, or use \
+         `banyan household head` or `banyan person correct`"
+    )]
+    RegisteredRelation,
+    #[error(
         "is below another head than the record's: keep each household's rows together, or name \
          the head in a column"
     )]
     OtherHead,
     #[error(
-        "has a head who resembles a registered person: import this row again with the head's, once that is decided"
+        "has a head whose row is in doubt: import this row again with the head's, once that is decided"
     )]
     SimilarHead,
     #[error(
@@ -548,10 +556,10 @@ impl<'a, C: RowContext> Classifier<'a, C> {
         let stated = row.form.death.as_ref().map(|it| (it.kind, it.date));
         let has_death =
             |it: &PersonVersion| it.death.as_ref().map(|it| (it.kind, it.date)) == stated;
-        let of_number = self.doubt_about_number(row, &record, &mut changes.outdated)?;
+        let of_household = self.doubt_about_household(row, &record, &mut changes.outdated)?;
         let mut doubt = self
             .doubt_about_change(row, &record, &changes.data)?
-            .or(of_number);
+            .or(of_household);
         if stated.is_some() && !has_death(&record.newest) {
             match record.versions.iter().any(has_death) {
                 true => changes.outdated.push("death"),

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::plausibility::{PREGNANCY_DAYS_MIN, TWIN_DAYS_MAX};
 use crate::engine::gates::Feature;
 use crate::engine::rules::candidates::Search;
-use crate::engine::rules::form_key;
 use crate::engine::rules::work::Work;
 use crate::indexes::Term;
 use crate::indexes::book::{book_year, book_year_of, in_book};
@@ -13,9 +12,9 @@ use crate::law::policy::is_at_home;
 use crate::person::state::history;
 use crate::units::Area;
 use crate::{
-    AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, PersonData, PersonId,
-    PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Timestamp, VersionNumber,
-    ViewFault, WardCode, fold,
+    AreaCode, BirthDate, CalendarDate, Command, FormKey, Locality, Office, PersonData, PersonId,
+    PersonName, PersonVersion, Place, RelatedPerson, RelationshipRole, Role, SourceDocument,
+    Timestamp, VersionNumber, ViewFault, WardCode, fold,
 };
 
 /// Probable duplicates that one registration flags.
@@ -28,13 +27,41 @@ pub(crate) fn of_document(
     work: &Work<'_>,
     data: &PersonData,
 ) -> Result<Option<PersonId>, ViewFault> {
-    let units = work.view.units()?;
     let head = &work.envelope.head;
     let year = book_year(&head.document, work.day_received());
+    let source = (&work.envelope.actor.role, &head.office, &head.document);
+    holder(work, source, year, data, None)
+}
+
+/// Another person who is registered from the document of a record's `first` version.
+pub(crate) fn of_same_document(
+    work: &Work<'_>,
+    first: &PersonVersion,
+) -> Result<Option<PersonId>, ViewFault> {
+    let from = &first.provenance;
+    let source = (&from.actor.role, &from.office, &from.document);
+    holder(
+        work,
+        source,
+        book_year_of(first),
+        &first.data,
+        Some(first.person),
+    )
+}
+
+fn holder(
+    work: &Work<'_>,
+    (role, office, document): (&Role, &Office, &SourceDocument),
+    year: Option<u16>,
+    data: &PersonData,
+    except: Option<PersonId>,
+) -> Result<Option<PersonId>, ViewFault> {
+    let units = work.view.units()?;
     let year = year.filter(|_| work.has(Feature::YearlyBooks));
-    let own = in_book(form_key(units, work.envelope), year, work.features.level);
+    let key = FormKey::of(units, role, office, document);
+    let own = in_book(key, year, work.features.level);
     let mut areas = vec![own.area];
-    if let Some(area) = work.envelope.actor.role.area() {
+    if let Some(area) = role.area() {
         areas.push(None);
         let merged = units.origins_around(area).iter().copied().map(Some);
         areas.extend(merged.filter(|area| *area != own.area));
@@ -43,15 +70,20 @@ pub(crate) fn of_document(
         if let Some(person) = work.view.person_by_form(&FormKey {
             area,
             ..own.clone()
-        })? {
+        })? && Some(person) != except
+        {
             return Ok(Some(person));
         }
     }
-    for person in work.candidates(
-        &Term::of_document(&head.office, &head.document),
-        Search::Document,
-    )? {
+    let term = Term::of_document(office, document);
+    for person in work.candidates(&term, Search::Document)? {
+        if Some(person) == except {
+            continue;
+        }
         let first = work.version_at(person, VersionNumber(1))?;
+        let first = first.with_right_document(work.history(person)?.iter());
+        let source = &first.provenance;
+        let is_corrected = Term::of_document(&source.office, &source.document) != term;
         let entered_in = first.form_key(units).area;
         let is_home = |area: AreaCode| {
             is_at_home(
@@ -66,9 +98,10 @@ pub(crate) fn of_document(
             .is_some_and(|it| it.0 != it.1);
         let is_own_book =
             areas.contains(&entered_in) || own.area.is_none() && entered_in.is_some_and(is_home);
-        // Another province's or year's use of the number counts only if it describes the same person.
+        // Another province's or year's use of the number, or one that has been corrected, counts
+        // only if it describes the same person.
         let newest = work.record(person)?;
-        let is_same = is_own_book && !is_other_year
+        let is_same = is_own_book && !is_other_year && !is_corrected
             || resembles(&first.data, data)
             || resembles(&newest.data, data);
         if is_same && !newest.is_voided() {

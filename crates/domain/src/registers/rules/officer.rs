@@ -97,6 +97,14 @@ pub(crate) fn may_decide(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewF
     Ok(Ok(()))
 }
 
+/// Whether [`may_decide`] refuses the actor every command about this person.
+pub(crate) fn is_own_affair(work: &Work<'_>, person: &PersonVersion) -> Result<bool, ViewFault> {
+    match work.view.officer(&work.envelope.actor.principal)? {
+        Some(officer) => is_close(work, &work.record(officer)?, person),
+        None => Ok(false),
+    }
+}
+
 fn is_close(
     work: &Work<'_>,
     officer: &PersonVersion,

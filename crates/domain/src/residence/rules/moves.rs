@@ -6,6 +6,7 @@ mod register;
 pub(crate) use register::Moves;
 
 use super::permanent::{is_newborn_of, joins_parent};
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::law::policy::{Action, Denial, Resource, decide};
@@ -86,6 +87,7 @@ pub(crate) fn request(work: &Work<'_>, command: &RequestMove) -> Decided {
         requested: stamp(work),
         closed: None,
         reason: None,
+        left: Vec::new(),
     };
     advance(work, None, request, &persons)
 }
@@ -186,15 +188,36 @@ fn advance(
     };
     if !change.records.is_empty() {
         request.state = MoveState::Completed;
+        request.left = wards_left(work, &request);
     }
     save(work, change, before, request)
 }
 
+/// The old wards that lose a resident. A temporary resident keeps theirs.
+fn wards_left(work: &Work<'_>, request: &Move) -> Vec<Locality> {
+    let is_temporary = matches!(request.request.destination, Destination::Temporary(..));
+    if is_temporary || !work.has(Feature::Departures) {
+        return Vec::new();
+    }
+    let mut homes = Vec::from_iter(request.movers.iter().map(|it| it.home));
+    homes.retain(|home| {
+        *home != Locality::default() && !work.units.is_same_commune(&home.place(), &request.place)
+    });
+    homes.sort_unstable();
+    homes.dedup();
+    homes
+}
+
 fn save(work: &Work<'_>, mut change: Change, before: Option<&Move>, mut request: Move) -> Decided {
+    let reason = work.envelope.command.reason().cloned();
     if request.state != MoveState::Open {
         request.closed = Some(stamp(work));
-        request.reason = work.envelope.command.reason().cloned();
     }
+    request.reason = match request.state {
+        MoveState::Open if !work.has(Feature::ConfirmationReasons) => None,
+        MoveState::Open | MoveState::Completed => reason.or(request.reason),
+        _ => reason,
+    };
     let subject = crate::engine::rules::judged_subject(work)?.map(|(person, _)| person);
     change.answer_with(Accepted::Recorded(subject, request.number));
     change.then(store(before, request));

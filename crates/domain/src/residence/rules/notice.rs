@@ -12,6 +12,7 @@ use super::permanent::is_livable;
 use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{AmendStay, NotifyStay};
 use crate::engine::rules::change::Change;
+use crate::engine::rules::no_effect;
 use crate::engine::rules::work::{Decided, Work};
 use crate::engine::state::view::ViewFault;
 use crate::law::policy::{Denial, Resource};
@@ -116,6 +117,9 @@ pub(crate) fn amend(work: &Work<'_>, command: &AmendStay) -> Decided {
     let Some(stay) = stay.filter(|stay| !stay.withdrawn) else {
         return Ok(Err(Rejection::NotResident));
     };
+    if command.until == Some(stay.until) && no_effect::is_refused(work) {
+        return Ok(Err(Rejection::NothingToChange));
+    }
     let until = command.until.unwrap_or(stay.until);
     let mut held = Held::on(work.today());
     is_short(&mut held, stay.from, until);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 pub use crate::person::fields::SharedField;
 use crate::values::codes::coded;
-use crate::{AsciiCode, Office, Principal, Provenance, Role, Text, VersionNumber};
+use crate::{AsciiCode, Office, Principal, Provenance, Reason, Role, Text, VersionNumber};
 
 /// The name of an entry, unique within its kind. An officer's is the principal.
 pub type EntryId = Principal;
@@ -236,6 +236,8 @@ pub struct DirectoryChange {
     pub entry: Entry,
     /// The version that it replaces; 0 for a new entry.
     pub expected_version: VersionNumber,
+    /// Why the entry is changed, for its history.
+    pub reason: Option<Reason>,
 }
 
 impl DirectoryChange {

@@ -52,6 +52,7 @@ impl Registry {
             expected_version: None,
             serial: None,
             reason: Some(reason()),
+            objection: None,
             step: CardStep::Review(decision),
         };
         self.send(officer, Command::Card(command.into()))
@@ -136,6 +137,71 @@ fn an_officer_cannot_review_their_own_capture_even_after_another() {
         .review(actor("reviewer@central", Role::Centre), 1, Cleared)
         .unwrap();
     assert_eq!(registry.step(Approve), Err(CardRule::MatcherPending));
+}
+
+#[test]
+fn an_officer_cannot_approve_their_own_images_that_a_colleague_has_kept() {
+    for (level, kept, expected) in [
+        (FeatureLevel::LATEST, 13, Err(CardRule::OwnCapture)),
+        (FeatureLevel::LATEST, 0, Ok(())),
+        (FeatureLevel::RELEASE_0_4, 13, Ok(())),
+    ] {
+        let mut registry = Registry::with(level, "1990-05-17", NOON);
+        registry.steps(&[CardStep::Apply(CardGround::FirstIssue)]);
+        registry
+            .step_as(centre(), None, CardStep::Capture(capture(1)))
+            .unwrap();
+        let mut next = capture(2);
+        for hash in next.images.values_mut().skip(kept) {
+            hash[0] = 0;
+        }
+        registry.steps(&[Return, CardStep::Capture(next), Check]);
+        let (card, names) = (registry.card(1), [CommandName::ApproveCard]);
+        let offers = law::offers_on_card(&registry.view, &centre(), &card, &names, registry.now);
+        assert_eq!(
+            offers.unwrap()[0].1 == law::Offer::Allowed,
+            expected.is_ok()
+        );
+        assert_eq!(registry.step(Approve), expected);
+    }
+}
+
+#[test]
+fn the_applicant_is_told_the_stated_objection_or_the_one_that_findings_imply() {
+    let object = |registry: &mut Registry, step: CardStep| {
+        let command = CardCommand {
+            pin: registry.pin,
+            card: None,
+            expected_version: None,
+            serial: None,
+            reason: Some(reason()),
+            objection: Some(CardObjection::Documents),
+            step,
+        };
+        let sent = registry.send(centre(), Command::Card(command.into()));
+        sent.map(drop).map_err(rule)
+    };
+    let told = |registry: &Registry, file: u64| registry.card(file).objection_for_applicant();
+    let mut registry = Registry::checked("1990-05-17");
+    object(&mut registry, Return).unwrap();
+    assert_eq!(told(&registry, 1), Some(CardObjection::Documents));
+    registry.steps(&[Check, RecordScreening(found(1, &[Hit, Portrait]))]);
+    assert_eq!(told(&registry, 1), None);
+    // An open hit is not disclosed.
+    registry.steps(&[Return]);
+    assert_eq!(told(&registry, 1), Some(CardObjection::Portrait));
+    registry.steps(&[Check]);
+    object(&mut registry, Return).unwrap();
+    registry.review(centre(), 1, Confirmed).unwrap();
+    assert_eq!(told(&registry, 1), Some(CardObjection::Identity));
+
+    registry.steps(&[CardStep::Apply(CardGround::FirstIssue)]);
+    object(&mut registry, CardStep::Reject).unwrap();
+    assert_eq!(told(&registry, 2), Some(CardObjection::Documents));
+
+    let mut earlier = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+    earlier.steps(&life_cycle(CardGround::FirstIssue)[..3]);
+    assert_eq!(object(&mut earlier, Return), Err(CardRule::NotEnabled));
 }
 
 #[test]
@@ -231,6 +297,25 @@ fn a_childs_exemptions_are_judged_at_approval() {
                 Approve,
             ]);
         }
+    }
+}
+
+#[test]
+fn only_a_small_child_is_too_young_for_prints_at_the_counter() {
+    let refused = Err(CardRule::OldEnoughForPrints);
+    for (level, born, expected) in [
+        (FeatureLevel::LATEST, "1976-05-17", refused),
+        (FeatureLevel::LATEST, "2021-12-01", refused),
+        (FeatureLevel::LATEST, "2021-12-02", Ok(())),
+        (FeatureLevel::RELEASE_0_4, "1976-05-17", Ok(())),
+    ] {
+        let mut registry = Registry::with(level, born, NOON);
+        registry.now = day("2027-12-01").midnight_in_viet_nam();
+        let (mut images, finger) = (capture(1), ImagePosition::LeftRing);
+        images.images.remove(&finger);
+        images.missing.insert(finger, MissingReason::TooYoung);
+        registry.steps(&[CardStep::Apply(CardGround::FirstIssue)]);
+        assert_eq!(registry.step(CardStep::Capture(images)), expected, "{born}");
     }
 }
 

@@ -156,6 +156,7 @@ impl Office {
                 expected_version: None,
                 serial: None,
                 reason: Some(text.clone()),
+                objection: None,
                 step,
             }))
         };

@@ -51,6 +51,7 @@ impl Registry {
             expected_version: None,
             serial: None,
             reason: Some(reason(given)),
+            objection: None,
             step: step.unwrap_or_else(|| panic!("stories have no words for {name}")),
         }))
     }

@@ -192,7 +192,7 @@ impl Bureau {
         })
     }
 
-    fn registrar(&self) -> Identity {
+    pub(crate) fn registrar(&self) -> Identity {
         self.cluster.pki.registrar("registrar@ha-noi", HA_NOI)
     }
 
@@ -305,6 +305,7 @@ impl Bureau {
             office: "CA.01".into(),
             images: images.to_vec(),
             reason: "worn".repeat(images.is_empty().into()),
+            document: String::new(),
         };
         let response = self
             .cluster
@@ -312,6 +313,23 @@ impl Bureau {
         response
             .map(|it| it.into_inner().matched)
             .map_err(|it| errors::from_status(&it).unwrap().known_code().unwrap())
+    }
+
+    /// The other record that each task about a confirmed duplicate names to this officer.
+    pub(crate) fn duplicate_tasks(&self, officer: Identity) -> Vec<String> {
+        let mut registry = self.cluster.run(self.cluster.registry(2, officer));
+        let mut tasks = Vec::new();
+        for queue in [v1::WorkQueue::Tasks, v1::WorkQueue::Duplicates] {
+            let request = v1::ListWorkRequest {
+                queue: queue.into(),
+                consistency: linearizable(),
+                ..Default::default()
+            };
+            let listed = self.cluster.run(registry.list_work(request)).unwrap();
+            tasks.extend(listed.into_inner().items.into_iter().flat_map(|it| it.task));
+        }
+        tasks.retain(|it| it.kind() == v1::TaskKind::FingerprintDuplicate);
+        tasks.into_iter().map(|it| it.other).collect()
     }
 
     /// The latest file, as the registrar sees it.

@@ -96,6 +96,7 @@ impl Scene {
         let change = Box::new(v1::ChangeDirectory {
             entry: Some(entry),
             expected_version,
+            ..Default::default()
         });
         let command = decision(
             v1::LegalBasis::LocalGovernment,

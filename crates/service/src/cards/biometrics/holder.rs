@@ -4,7 +4,7 @@ use banyan_domain::cards::{
     Card, CardRule, CardState, CardStep, CardView as _, FindingKind, Serial,
 };
 use banyan_domain::values::reasons;
-use banyan_domain::{Command, Office, Pin, Reason, Rejection, View as _};
+use banyan_domain::{Command, DocumentNumber, Office, Pin, Reason, Rejection, View as _};
 use banyan_wire::cards::image_hash;
 use banyan_wire::v1;
 
@@ -12,6 +12,7 @@ use super::gallery::{Gallery, Result, require_on};
 use super::probes::{invalid, probe};
 use super::record::{self, rejected};
 use crate::cards::viewer::Viewer;
+use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::errors;
 use crate::pipeline::validation::Faults;
 use crate::{CallContext, Service};
@@ -20,23 +21,34 @@ pub(crate) async fn verify_card_holder(
     service: &Service,
     context: &CallContext,
     request: &v1::VerifyCardHolderRequest,
-) -> Result<v1::VerifyCardHolderResponse> {
+) -> Result<Logged<v1::VerifyCardHolderResponse>> {
     let mut faults = Faults::default();
     let pin = faults.take("pin", Pin::parse(&request.pin));
     let office = faults.take("office", Office::new(&request.office));
     let reason = faults.take("reason", Reason::optional(&request.reason));
-    let (Some(pin), Some(office), Some(reason)) = (pin, office, reason) else {
+    let document = faults.take("document", DocumentNumber::optional(&request.document));
+    let (Some(pin), Some(office), Some(reason), Some(document)) = (pin, office, reason, document)
+    else {
         return Err(v1::ErrorDetail::invalid_fields(&faults.0));
     };
     if request.images.is_empty() == reason.is_none() {
         return Err(invalid("images", reasons::PRINTS_OR_EXCUSE));
     }
-    let card = produced_card(service, context, &pin, Serial(request.serial)).await?;
+    let (viewer, card) = produced_card(service, context, &pin, Serial(request.serial)).await?;
     let finding = if request.images.is_empty() {
         Some(FindingKind::HolderUnverified)
     } else {
         Box::pin(compare(service, &card, &request.images)).await?
     };
+    // Logged first, because the file shows the result once it is recorded.
+    let mut access = Access::new("VerifyCardHolder", None, vec![card.person]);
+    access
+        .checked
+        .extend((!request.images.is_empty()).then_some("fingerprints"));
+    access.mismatch = finding == Some(FindingKind::HolderMismatch);
+    let logged = service
+        .disclose(context, viewer.reading, access, drop)
+        .await?;
     let findings = Vec::from_iter(finding.map(Into::into));
     let mut command = record::result(&card, CardStep::RecordHolderCheck, findings);
     command.reason = reason;
@@ -45,12 +57,13 @@ pub(crate) async fn verify_card_holder(
         service,
         service.recorded_actor(context)?,
         office,
+        document,
         Command::Card(command),
     )
     .await?;
-    Ok(v1::VerifyCardHolderResponse {
+    Ok(logged.with(v1::VerifyCardHolderResponse {
         matched: finding.is_none(),
-    })
+    }))
 }
 
 async fn produced_card(
@@ -58,7 +71,7 @@ async fn produced_card(
     context: &CallContext,
     pin: &Pin,
     serial: Serial,
-) -> Result<Card> {
+) -> Result<(Viewer, Card)> {
     if !service.consensus.leads() {
         return Err(errors::no_leader());
     }
@@ -74,7 +87,7 @@ async fn produced_card(
         None => CardRule::NoApplication,
         Some(card) if card.serial() != Some(serial) => CardRule::Serial,
         Some(card) if card.state != CardState::Produced => CardRule::State,
-        Some(card) => return Ok(card),
+        Some(card) => return Ok((viewer, card)),
     };
     Err(rejected(Rejection::CardRefused { rule, state: None }))
 }

@@ -66,6 +66,7 @@ fn command_for(
         expected_version: None,
         serial: None,
         reason: None,
+        objection: None,
         step: CardStep::RecordLateHits(MatchResult {
             round: later.round,
             findings: vec![finding(FindingKind::Duplicate, earlier, hit.score)],

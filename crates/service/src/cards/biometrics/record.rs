@@ -7,11 +7,11 @@ use banyan_domain::cards::{
     MatchResult,
 };
 use banyan_domain::{
-    Actor, Command, CommandHead, DocumentKind, Envelope, FeatureLevel, IdempotencyKey, LegalBasis,
-    Office, Principal, Rejection, Role, SourceDocument, Text, Timestamp, View as _,
+    Actor, Command, CommandHead, DocumentKind, DocumentNumber, Envelope, FeatureLevel,
+    IdempotencyKey, LegalBasis, Office, Principal, Rejection, Role, SourceDocument, Text,
+    Timestamp, View as _,
 };
 use banyan_wire::command::{command_to_wire, fingerprint};
-use banyan_wire::errors::code_of_rejection;
 use banyan_wire::v1::ErrorDetail;
 
 use super::gallery::{Result, unavailable};
@@ -56,6 +56,7 @@ pub(super) fn result(
         expected_version: None,
         serial: card.serial(),
         reason: None,
+        objection: None,
         step: step(MatchResult {
             round: card.round(),
             findings,
@@ -82,6 +83,7 @@ pub(super) async fn as_matcher(service: &Service, mut command: Command) -> Resul
         service,
         actor,
         Office::new(MATCHER).map_err(unavailable)?,
+        None,
         command,
     )
     .await
@@ -92,9 +94,13 @@ pub(super) async fn propose(
     service: &Service,
     actor: Actor,
     office: Office,
+    document: Option<DocumentNumber>,
     command: Command,
 ) -> Result<()> {
-    let number = Text::new("card file").map_err(unavailable)?;
+    let number = match document {
+        Some(number) => number,
+        None => Text::new("card file").map_err(unavailable)?,
+    };
     let head = CommandHead {
         office,
         legal_basis: LegalBasis::IdentityCard,
@@ -122,5 +128,18 @@ pub(super) async fn propose(
 }
 
 pub(super) fn rejected(rejection: Rejection) -> ErrorDetail {
-    ErrorDetail::new(code_of_rejection(&rejection), rejection.to_string())
+    ErrorDetail::rejected(banyan_wire::errors::rejected_to_wire(&rejection))
+}
+
+#[cfg(test)]
+mod refusal_tests {
+    use banyan_domain::Rejection;
+    use banyan_domain::cards::CardRule;
+
+    #[test]
+    fn a_refused_check_names_its_rule() {
+        let rule = CardRule::Serial;
+        let detail = super::rejected(Rejection::CardRefused { rule, state: None });
+        assert_eq!(detail.causes[0].reason, "card.serial");
+    }
 }

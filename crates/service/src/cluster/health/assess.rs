@@ -280,6 +280,8 @@ impl Service {
         let alone = status.voter_sets.iter().all(|voters| voters.len() == 1);
         if !alone && status.quorum_acked.is_none_or(|ago| ago >= election_max) {
             health.add(Check::NO_QUORUM, "");
+        } else if consensus.clocks_are_silent() {
+            health.add(Check::NO_QUORUM, "too few voters answer its clock check");
         } else if consensus.clock_verdict() != ClockVerdict::Agreed {
             health.add(Check::CLOCK_SKEWED, "");
         } else if times.blocks_writes(self) {

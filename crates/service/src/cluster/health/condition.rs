@@ -46,7 +46,7 @@ pub struct Check {
 macro_rules! checks {
     ($($check:ident $name:literal $blocks:ident $weight:ident $area:ident $page:literal $summary:literal;)+) => {
         impl Check {
-            $(pub(crate) const $check: Self = Self {
+            $(#[doc = $summary] pub const $check: Self = Self {
                 name: $name,
                 blocks: Blocks::$blocks,
                 summary: $summary,

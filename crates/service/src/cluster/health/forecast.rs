@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use banyan_domain::NodeId;
 use banyan_topology::SurvivalGoal;
-use banyan_wire::forecast::effect;
+use banyan_wire::forecast::{effect, is_promised};
 use banyan_wire::v1::{
     Certainty, ClusterService, Evidence, Forecast, LinkProbe, Loss, Probe, ProbeState, Stop,
     Verdict,
@@ -56,12 +56,6 @@ pub enum Standing {
     Behind,
     /// It is silent, or cannot store entries.
     Out,
-}
-
-/// Whether the survival goal rules out this stop after this loss.
-pub(crate) fn is_promised(loss: &Loss, stop: &Stop) -> bool {
-    use ClusterService::{Replication, Restart};
-    loss.covered && !stop.by_design && !matches!(stop.service(), Replication | Restart)
 }
 
 /// The stops that break the survival goal or leave it unknown, each with its loss.

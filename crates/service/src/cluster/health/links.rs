@@ -51,6 +51,8 @@ pub(super) struct Link {
     sent_version: u64,
     /// When the latest probe began, if that voter then had a leader.
     had_leader: Option<Instant>,
+    /// What the member last said about its image store.
+    lacks_image_store: bool,
 }
 
 #[derive(Default)]
@@ -241,6 +243,9 @@ fn record(service: &Service, to: &Member, began: Instant, result: Result<Exchang
     };
     link.is_running = false;
     link.had_leader = matches!(&result, Ok(it) if it.has_leader && to.voter).then_some(began);
+    if let Ok(reply) = &result {
+        link.lacks_image_store = reply.lacks_image_store;
+    }
     link.failures = match result {
         Ok(_) => 0,
         Err(_) if began.elapsed() >= PROVINCE_TIMEOUT => FAILURES_MAX,
@@ -315,12 +320,29 @@ fn keep(service: &Service, from: &Member, report: NodeReport, made: Instant) {
 }
 
 impl Service {
+    /// Whether the leader is known to have no store for images and scans.
+    #[must_use]
+    pub fn lacks_image_store(&self) -> bool {
+        if self.consensus.leads() {
+            return self.images.is_none();
+        }
+        let Some(leader) = self.consensus.leader() else {
+            return false;
+        };
+        let state = self.findings();
+        state
+            .links
+            .get(&leader.node)
+            .is_some_and(|link| link.lacks_image_store)
+    }
+
     /// Answers another member's probe. Does not block.
     #[must_use]
     pub fn answer_probe(&self, from: NodeId, request: ExchangeRequest) -> ExchangeReply {
         let mut reply = ExchangeReply {
             reports: Vec::new(),
             has_leader: self.is_fresh(),
+            lacks_image_store: self.images.is_none(),
         };
         let Some(from) = self.consensus.member(from) else {
             return reply;

@@ -1,6 +1,6 @@
 //! The metrics of the health model.
 
-use banyan_wire::forecast::word;
+use banyan_wire::forecast::{is_promised, word};
 use banyan_wire::v1::OutboxStatus;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -8,7 +8,6 @@ use prometheus_client::registry::Registry;
 
 use super::Unsigned;
 use crate::Service;
-use crate::cluster::health::forecast::is_promised;
 use crate::cluster::health::{Check, DiskReading, Health};
 
 #[derive(Debug, Default)]

@@ -1,9 +1,11 @@
 //! Batches whose forms are rows of a list. Each row is classified on the latest state, and then
-//! answered, registered or entered as a correction. A dry run takes the same steps.
+//! answered, registered, referred or entered as a correction. A dry run takes the same steps.
 
 pub(crate) mod claims;
+mod heads;
 mod households;
 pub(crate) mod plan;
+pub(crate) mod referrals;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +29,9 @@ use crate::pipeline::commands::submit::{
 use crate::pipeline::errors;
 use crate::pipeline::long_work::Size;
 use crate::{CallContext, Service};
+use heads::{Head, forget_repeated};
 use plan::{Planner, Step};
+use referrals::is_referable;
 
 /// A correction can change a relative's record, whose own row must then be planned again.
 const ROUNDS_MAX: usize = 8;
@@ -253,9 +257,11 @@ impl Run<'_> {
         let unread = |fault| errors::view_detail(&service.stores.fault(), fault);
         let today = CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms()));
         let mut planned = Vec::with_capacity(rows.len());
+        let mut heads = Vec::from_iter(rows.iter().filter_map(Head::of));
         let mut rows = rows.into_iter();
         while rows.len() > 0 {
             let plan_some = || -> Result<(), ViewFault> {
+                let mut refused = Vec::new();
                 let mut planner = Planner::new(view, &self.actor, today)?;
                 for row in rows.by_ref().take(ROWS_AT_ONCE) {
                     match planner.plan(&row.sent, &row.terms)? {
@@ -264,19 +270,33 @@ impl Run<'_> {
                             envelope: *envelope,
                             report,
                         }),
-                        Step::Answer(answer) => self.answers[row.at] = Some(answer),
+                        Step::Answer(answer) => {
+                            forget_repeated(&mut heads, &mut planner, &row, &answer)?;
+                            let at = row.at;
+                            if is_referable(&self.request.submissions[at], &answer) {
+                                refused.push(row);
+                            }
+                            self.answers[at] = Some(answer);
+                        }
                     }
                 }
                 self.subjects
                     .extend(planner.seen.iter().chain(&planner.strangers));
                 self.seen.append(&mut planner.seen);
                 self.strangers.append(&mut planner.strangers);
+                drop(planner);
+                for row in refused {
+                    planned.extend(self.refer(view, today, row)?);
+                }
                 Ok(())
             };
             // Even one row can have hundreds of namesakes.
             let result = service.compute(actor, Size::Large, plan_some).await;
             result.map_err(unread)?;
         }
+        let size = Size::Records(planned.len());
+        let hold = || self.hold_members(&heads, &mut planned);
+        service.compute(actor, size, hold).await;
         Ok(planned)
     }
 

@@ -3,7 +3,7 @@
 use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Authorised, Fields, Resource, decide};
 use banyan_domain::person::{
-    Classifier, Namesakes, RowClass, RowContext, RowTerms, RowVerdict, correction_key,
+    Classifier, Namesakes, RowClass, RowContext, RowDoubt, RowTerms, RowVerdict, correction_key,
 };
 use banyan_domain::{
     Actor, AreaCode, BirthDate, CalendarDate, Command, Envelope, ImportId, PersonId, PersonName,
@@ -156,6 +156,32 @@ impl<'a> Planner<'a> {
             seen: Vec::new(),
             strangers: Vec::new(),
         })
+    }
+
+    /// Whether a row only repeats a person who has a record, with the same name and birth date.
+    pub(super) fn repeats_record(
+        &mut self,
+        sent: &Envelope,
+        terms: &RowTerms,
+    ) -> Result<bool, ViewFault> {
+        let alone = RowTerms {
+            repeats: None,
+            ..terms.clone()
+        };
+        let verdict = self.classifier.classify(sent, &alone)?;
+        let Some((verdict, form)) = verdict.zip(sent.command.registration()) else {
+            return Ok(false);
+        };
+        self.seen.extend(verdict.record.iter().map(|it| it.person));
+        let is_found = matches!(
+            verdict.class,
+            RowClass::Same | RowClass::Stale | RowClass::Ambiguous(RowDoubt::Repeated, _)
+        );
+        let is_same = |record: &PersonVersion| {
+            record.data.name.folded() == form.data.name.folded()
+                && record.data.birth_date == form.data.birth_date
+        };
+        Ok(is_found && verdict.record.iter().any(is_same))
     }
 
     /// Decides what to do with the row that `sent` would register.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardValue, CardView as _};
 use banyan_domain::law::policy::{Action, Fields, Resource, decide};
-use banyan_domain::mistakes::cites_used_certificate;
+use banyan_domain::mistakes::{cites_used_certificate, repeats_entry};
 use banyan_domain::residence::moves::MoveState;
 use banyan_domain::sharing::directory::DirectoryValue;
 use banyan_domain::{
@@ -16,6 +16,7 @@ use banyan_wire::person::name_to_wire;
 use banyan_wire::v1;
 
 use crate::pipeline::redaction::{ResponseBudget, is_successor, with_fields};
+use crate::units::preview;
 
 /// Decides which records a caller may read.
 pub(super) struct Reader<'a> {
@@ -137,11 +138,41 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
+    /// A readable member's old and new relation to the head, if they differ.
+    fn relation(
+        &self,
+        before: &HouseholdVersion,
+        after: &HouseholdVersion,
+        person: PersonId,
+    ) -> Result<Option<v1::RelationEffect>, ViewFault> {
+        let relation_in = |household: &HouseholdVersion| {
+            let to_head = &household.living().find(|it| it.person == person)?.to_head;
+            let words = to_head.words().map_or("", |it| it.as_str());
+            Some((to_head.relation().code(), words.to_owned()))
+        };
+        let pair = relation_in(before).zip(relation_in(after));
+        let Some(((before, before_text), (after, after_text))) =
+            pair.filter(|(old, new)| old != new)
+        else {
+            return Ok(None);
+        };
+        Ok(self.record(person)?.map(|record| v1::RelationEffect {
+            name: Some(name_to_wire(&record.data.name)),
+            sex: record.data.sex.code(),
+            before,
+            before_text,
+            after,
+            after_text,
+        }))
+    }
+
     /// `arrival` is a person whom the command registers in a household, or makes its head.
+    /// `corrected` is one whose record it corrects.
     fn household(
         &self,
         after: &HouseholdVersion,
         arrival: Option<PersonId>,
+        corrected: Option<PersonId>,
         named: &mut Vec<PersonId>,
     ) -> Result<Option<v1::HouseholdEffect>, ViewFault> {
         let before = self.view.household(after.household)?;
@@ -172,6 +203,9 @@ impl<'a> Reader<'a> {
         if after.living().any(|it| Some(it.person) == arrival) {
             self.describe_destination(before.as_ref(), after, &mut effect, named)?;
         }
+        if let (Some(before), Some(person)) = (&before, corrected) {
+            effect.corrected = self.relation(before, after, person)?;
+        }
         Ok(Some(effect))
     }
 }
@@ -198,6 +232,7 @@ pub(super) fn of(
                 | CommandName::RequestMove
         )
     });
+    let corrected = subject.filter(|_| envelope.command.name() == CommandName::CorrectPerson);
     let (reader, counters) = (Reader::new(view, &envelope.actor, day)?, view.counters()?);
     let (mut effects, mut persons, mut room) = (
         v1::Effects::default(),
@@ -236,9 +271,12 @@ pub(super) fn of(
                 continue;
             }
             Mutation::PutHousehold(after) => {
-                effects
-                    .households
-                    .extend(reader.household(after, arrival, &mut persons)?);
+                effects.households.extend(reader.household(
+                    after,
+                    arrival,
+                    corrected,
+                    &mut persons,
+                )?);
                 continue;
             }
             Mutation::SetCardEntry(_, Some(CardValue::Card(after))) => (after.id, Some(&**after)),
@@ -273,10 +311,21 @@ pub(super) fn of(
             persons.push(before.person);
         }
     }
+    preview::add(view, mutations, &mut effects)?;
     effects.certificate_used = cites_used_certificate(view, mutations)?;
+    effects.move_waits = mutations.iter().any(leaves_move_open);
+    effects.entry_repeated = repeats_entry(view, mutations)?;
     let mut seen = BTreeSet::new();
     persons.retain(|person| seen.insert(*person));
     Ok((effects, persons))
+}
+
+fn leaves_move_open(mutation: &Mutation) -> bool {
+    matches!(
+        mutation,
+        Mutation::SetDirectory(_, Some(DirectoryValue::Move(request)))
+            if request.state == MoveState::Open
+    )
 }
 
 /// Returns the last state of each record, household, short stay and card entry, in the order of

@@ -359,6 +359,7 @@ pub(crate) fn next_place(service: &Service, view: &ReadView) -> Result<ApplyCont
 async fn require_acceptable(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
     require_printable(service, envelope)?;
     require_period(service, envelope)?;
+    lists::referrals::require_unforged(envelope)?;
     require_signer(service, envelope)?;
     require_real(service, envelope).await
 }

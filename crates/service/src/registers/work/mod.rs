@@ -3,6 +3,7 @@
 mod cursor;
 mod index;
 mod query;
+mod recent;
 mod sources;
 
 use banyan_domain::cards::fingerprint_duplicate;
@@ -12,7 +13,7 @@ use banyan_domain::{PersonId, View as _};
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue};
 use tokio::time::Instant;
 
-use crate::cards::viewer::Viewer;
+use crate::cards::viewer::{Viewer, may_see_candidate};
 use crate::outbox::read::Tasks;
 use crate::person::reading::for_office;
 use crate::pipeline::access_log::{Access, Logged};
@@ -201,6 +202,7 @@ impl Walk {
             let mut other = None;
             if let Some(task) = &mut item.task
                 && task.kind() == v1::TaskKind::FingerprintDuplicate
+                && may_see_candidate(&viewer.actor)
             {
                 other = viewer.reading.read(|view| {
                     fingerprint_duplicate(view, &entry.person)?

@@ -15,9 +15,9 @@ use banyan_storage::ReadView;
 use banyan_wire::person::date_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, WorkQueue as Queue};
 
-use super::Walk;
 use super::cursor::Cursor;
 use super::query::Query;
+use super::{Walk, recent};
 use crate::cards::biometrics::gallery::kept_record;
 use crate::cards::queues;
 use crate::cards::viewer::Viewer;
@@ -330,10 +330,17 @@ impl<'a> Source<'a> {
             } else {
                 record.command
             };
+            let steps = match &person {
+                Some(person) => {
+                    let is_readable = self.may_read(person);
+                    reading.read(|view| recent::steps(view, &record, person, is_readable))?
+                }
+                None => v1::WorkItem::default(),
+            };
             let details = || v1::WorkItem {
                 command: command.to_string(),
                 time_ms: record.time.get(),
-                ..Default::default()
+                ..steps
             };
             let cursor = Cursor {
                 rank: record.ordinal,

@@ -67,6 +67,13 @@ impl Service {
         standing.office.map(|it| it.to_string())
     }
 
+    /// Whether the directory lists an officer in this organisation.
+    #[must_use]
+    pub fn belongs_to(&self, actor: &Actor, organisation: &str) -> bool {
+        let standing = self.standing_of(actor);
+        standing.is_ok_and(|it| it.organisation.as_deref() == Some(organisation))
+    }
+
     /// An officer's role, if the directory gives them this office code.
     #[must_use]
     pub fn role_in_office(&self, officer: &str, code: &str) -> Option<Role> {
@@ -143,17 +150,31 @@ impl Service {
         &self,
         context: &mut CallContext,
     ) -> Result<Option<ErrorDetail>, ErrorDetail> {
-        let standing = self.standings.of(&self.view()?, &context.actor().principal);
-        let Standing {
-            organisation,
-            office,
-            is_active,
-            role,
-        } = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))?;
-        (context.organisation, context.office) = (organisation, office);
-        let shown = context.actor().role;
-        Ok(match role {
-            _ if !is_active => Some(no_account()),
+        let standing = self.standing_of(context.actor())?;
+        let refusal = self.refusal(context.actor(), &standing)?;
+        (context.organisation, context.office) = (standing.organisation, standing.office);
+        Ok(refusal)
+    }
+
+    /// The refusal that every call of this officer gets, if there is one.
+    #[must_use]
+    pub fn account_refusal(&self, actor: &Actor) -> Option<ErrorDetail> {
+        self.refusal(actor, &self.standing_of(actor).ok()?).ok()?
+    }
+
+    fn standing_of(&self, actor: &Actor) -> Result<Standing, ErrorDetail> {
+        let standing = self.standings.of(&self.view()?, &actor.principal);
+        standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
+    }
+
+    fn refusal(
+        &self,
+        actor: &Actor,
+        standing: &Standing,
+    ) -> Result<Option<ErrorDetail>, ErrorDetail> {
+        let shown = actor.role;
+        Ok(match standing.role {
+            _ if !standing.is_active => Some(no_account()),
             Some(role) if role != shown && !covers(self.units()?.list(), role, shown) => {
                 Some(exceeds_entry())
             }

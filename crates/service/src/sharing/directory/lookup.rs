@@ -8,7 +8,7 @@ use banyan_wire::directory::{entry_id, version_to_wire};
 use banyan_wire::person::{pin_to_wire, role_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::waiting;
+use super::{standing, waiting};
 use crate::pipeline::purposes::{grants, usable};
 use crate::pipeline::validation::{Faults, incomplete};
 use crate::{CallContext, Service};
@@ -97,6 +97,7 @@ pub(crate) async fn list_directory(
                         .is_none()
                 {
                     shown.waiting = waiting::through(view, it)?;
+                    standing::describe(view, it, shown)?;
                 }
             }
             Ok(())

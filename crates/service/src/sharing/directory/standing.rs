@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind};
+use banyan_domain::sharing::directory::{DirectoryView as _, EntryKind, EntryVersion};
 use banyan_domain::{Principal, Role, UnitsOn, ViewFault};
 use banyan_storage::ReadView;
+use banyan_wire::v1;
 
 #[derive(Clone)]
 pub(super) struct Standing {
@@ -56,6 +57,26 @@ impl Standings {
         lock().1.insert(caller.clone(), standing.clone());
         Ok(standing)
     }
+}
+
+/// Adds to an officer's current version what its own fields do not say about its effect.
+pub(super) fn describe(
+    view: &ReadView,
+    current: &EntryVersion,
+    shown: &mut v1::DirectoryVersion,
+) -> Result<(), ViewFault> {
+    let Some(officer) = current.entry.officer() else {
+        return Ok(());
+    };
+    let id = &current.entry.id;
+    shown.organisation_suspended = !current.entry.suspended && !read(view, id)?.is_active;
+    // Certificates are not registered, so only a command shows that one bears this name.
+    shown.name_unseen = matches!(officer.role, Role::Registrar { .. } | Role::Centre)
+        && officer.subject.is_none()
+        && current.pending.is_none()
+        && view.has_work_index()?
+        && view.last_entry_by(id.as_str(), u64::MAX)?.is_none();
+    Ok(())
 }
 
 fn read(view: &ReadView, caller: &Principal) -> Result<Standing, ViewFault> {

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use banyan_domain::engine::Feature;
 use banyan_domain::indexes::{
-    Term, certificate_term, document_key, number_terms, registered_term, row_terms, search_entries,
+    Term, certificate_term, corrected_terms, document_key, number_terms, registered_term,
+    row_terms, search_entries,
 };
 use banyan_domain::person::all_data;
 use banyan_domain::statistics::Census;
@@ -49,11 +50,9 @@ pub(super) fn entries_of(
     let pins = pins.map(|pin| to(leads_to, &schema::pin_key(pin)));
     let mut entries: Vec<Entry> = pins.collect();
     if !newest.is_voided() {
-        entries.push(to_person(&schema::form_key(&document_key(
-            whole.first(),
-            units,
-            level,
-        ))));
+        let versions = whole.earlier.iter().chain([newest]);
+        let form = document_key(&whole.first().with_right_document(versions), units, level);
+        entries.push(to_person(&schema::form_key(&form)));
     }
     let officer = newest.officer.as_ref();
     entries.extend(officer.map(|principal| to_person(&schema::officer_key(principal))));
@@ -124,6 +123,13 @@ fn level_two_entries(whole: &Whole, level: FeatureLevel) -> Vec<Entry> {
     let versions = whole.earlier.iter().chain([newest]);
     if level >= Feature::CitedCertificates.level() {
         terms.extend(versions.clone().filter_map(certificate_term));
+        for correction in versions.clone() {
+            if let Some(event) = correction.revision.corrects_document
+                && let Some(made) = whole.earlier.iter().find(|it| it.version == event)
+            {
+                terms.extend(corrected_terms(made, correction));
+            }
+        }
     }
     terms.extend(versions.filter_map(|it| Some(Term::of_import(it.entering_update()?.id))));
     for term in terms {

@@ -121,10 +121,7 @@ pub(in crate::state) fn number_and_area(key: &[u8]) -> Option<(u64, Option<AreaC
 
 /// Sorts closed move requests latest first. It is its own inverse.
 fn order(list: MoveList, time: i64) -> i64 {
-    match list {
-        MoveList::Answered => !time,
-        _ => time,
-    }
+    if list.is_of_closed() { !time } else { time }
 }
 
 /// What follows the locality in a key of this list.

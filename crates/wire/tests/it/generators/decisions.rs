@@ -184,6 +184,7 @@ pub(crate) fn audit() -> BoxedStrategy<AuditRecord> {
                 ordinal: place.2,
                 actor,
                 office: head.office,
+                document: (decision == Decision::Accepted).then_some(head.document),
                 command,
                 decision,
                 person: whose.0.map(PersonId),

@@ -44,6 +44,7 @@ pub(super) fn revision() -> BoxedStrategy<Revision> {
                 request,
                 entered_under,
                 releases_pin,
+                corrects_document: request.map(|(_, version)| version),
                 update,
             },
         )

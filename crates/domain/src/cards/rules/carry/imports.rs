@@ -51,6 +51,7 @@ impl Imports {
                     expected_version: None,
                     serial: None,
                     reason: Some(carried_reason()?),
+                    objection: None,
                     step,
                 };
                 commands.push((

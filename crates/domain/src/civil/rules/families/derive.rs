@@ -52,6 +52,10 @@ impl Family<'_> {
             let field = format!("data.{}", field.info().name);
             return Ok(Err(Rejection::HeldByLink { field }));
         }
+        if let Some(field) = self.renamed_in_vain(&asked) {
+            let field = format!("data.{}.name", field.info().name);
+            return Ok(Err(Rejection::HeldByLink { field }));
+        }
         if self.overrules_relation()? {
             let field = String::from(Rejection::RELATION);
             return Ok(Err(Rejection::HeldByLink { field }));
@@ -123,7 +127,10 @@ impl Family<'_> {
         let mut data = Arc::clone(&self.open[own].shown);
         match repair {
             Repair::HouseholdNumberRestored => self.keep_number(own),
-            _ => self.show_nationalities(own, &mut data)?,
+            _ => {
+                self.restore_dropped(own, &mut data)?;
+                self.show_nationalities(own, &mut data)?;
+            }
         }
         for at in 0..self.open.len() {
             self.close(at, (at == own).then(|| Arc::clone(&data)));

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{At, Family};
 use crate::civil::entered::{DERIVED_FIELDS, LaterSpouse, Remarriage, as_entered};
 use crate::civil::rules::death_links::died;
+use crate::engine::rules::no_effect;
 use crate::engine::rules::work::Work;
 use crate::legacy::level_3::entered;
 use crate::{
@@ -28,6 +29,19 @@ pub(crate) fn marriage(data: &PersonData) -> (Option<MaritalStatus>, Option<&Rel
 pub(crate) fn relative(data: &PersonData, field: PersonField) -> Option<&RelatedPerson> {
     match data.value(field) {
         FieldValue::Relative(named) => named,
+        _ => None,
+    }
+}
+
+pub(super) fn relative_mut(
+    data: &mut PersonData,
+    field: PersonField,
+) -> Option<&mut RelatedPerson> {
+    match field {
+        PersonField::Spouse => data.spouse.as_mut(),
+        PersonField::Father => data.father.as_mut(),
+        PersonField::Mother => data.mother.as_mut(),
+        PersonField::LegalRepresentative => data.legal_representative.as_mut(),
         _ => None,
     }
 }
@@ -189,6 +203,23 @@ impl Family<'_> {
         let count = listed.len();
         listed.retain(|it| !heads.contains(&it.head));
         listed.len() < count
+    }
+
+    /// Returns the relative whom a correction gives another name without effect. A linked
+    /// relative's name comes from their own record.
+    pub(crate) fn renamed_in_vain(&self, asked: &PersonData) -> Option<PersonField> {
+        let is_correction = matches!(self.work.sent.command.plain(), Command::CorrectPerson(_));
+        if !is_correction || !no_effect::is_refused(self.work) {
+            return None;
+        }
+        let (before, after) = (&self.open[0].shown, &self.after(0).data);
+        let is_in_vain = |field: &PersonField| {
+            let shown = relative(after, *field);
+            let mut names = relative(asked, *field).into_iter().zip(shown);
+            shown == relative(before, *field) && names.any(|(new, old)| new.name != old.name)
+        };
+        let mut fields = RELATIVES.into_iter().map(|(field, _)| field);
+        fields.find(is_in_vain)
     }
 
     /// Returns a field in which the derived value is not what an officer has just asked for.

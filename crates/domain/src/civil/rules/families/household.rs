@@ -208,7 +208,9 @@ impl Family<'_> {
                 let was_there = |it: &PersonVersion| {
                     !matches!(
                         it.provenance.command,
-                        CommandName::CorrectPerson | CommandName::RequestRevert
+                        CommandName::CorrectPerson
+                            | CommandName::RequestRevert
+                            | CommandName::CorrectDocument
                     ) && self.heads_term(&it.data) == Some(term)
                 };
                 if !stays

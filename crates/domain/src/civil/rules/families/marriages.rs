@@ -188,7 +188,12 @@ impl Family<'_> {
         })
     }
 
-    fn forms_agree(&mut self, at: At, other: At, exists: bool) -> Result<bool, ViewFault> {
+    pub(super) fn forms_agree(
+        &mut self,
+        at: At,
+        other: At,
+        exists: bool,
+    ) -> Result<bool, ViewFault> {
         let (ours, theirs) = match exists {
             true => (
                 self.earlier_claim(at, other)?,

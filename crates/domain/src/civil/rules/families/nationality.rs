@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::entry::{RELATIVES, relative};
+use super::entry::{RELATIVES, relative, relative_mut};
 use super::{At, Family};
 use crate::civil::rules::death_links::lasts;
 use crate::engine::gates::Feature;
@@ -20,7 +20,7 @@ fn lacks(data: &PersonData, field: PersonField) -> bool {
 }
 
 /// Whether [`Family::show_nationalities`] may change a stored record.
-pub(crate) fn lacks_nationality(person: &PersonVersion) -> bool {
+pub(super) fn lacks_nationality(person: &PersonVersion) -> bool {
     !person.is_closed()
         && RELATIVES.into_iter().any(|(field, tie)| {
             let mut links = person.links.iter();
@@ -49,14 +49,7 @@ impl Family<'_> {
             let Some(other) = self.referred(relative(data, field), others)? else {
                 continue;
             };
-            let data = Arc::make_mut(data);
-            let named = match field {
-                PersonField::Spouse => &mut data.spouse,
-                PersonField::Father => &mut data.father,
-                PersonField::Mother => &mut data.mother,
-                _ => &mut data.legal_representative,
-            };
-            if let Some(named) = named {
+            if let Some(named) = relative_mut(Arc::make_mut(data), field) {
                 named.nationality = self.after(other).as_relative().nationality;
             }
         }

@@ -2,6 +2,7 @@
 
 use super::event::Event;
 use super::{Stop, stays};
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
 use crate::law::policy::{self, Action, Denial, Resource};
 use crate::mistakes::revision::EventEffect;
@@ -12,7 +13,7 @@ use crate::residence::rules::stay_end::with_only;
 use crate::sharing::rules::two_officers;
 use crate::{
     CalendarDate, Command, CommandName, CountryCode, DocumentKind, Envelope, PersonData,
-    PersonVersion, Rejection, Reversal, RevertEvent, RevertStep, VersionNumber,
+    PersonVersion, Rejection, Reversal, RevertEvent, RevertStep, VersionNumber, ViewFault,
 };
 
 /// Returns the command whose authority a reversal needs.
@@ -46,6 +47,11 @@ pub(super) fn of_office(
     let effect = made
         .as_ref()
         .and_then(|it| EventEffect::of(before.as_ref(), it));
+    if let (Some(made), Some(_)) = (&made, effect)
+        && is_authors_request(work, command.step, current, made)?
+    {
+        return Ok(());
+    }
     let (Some(made), Some(effect), RevertStep::Revert) = (&made, effect, command.step) else {
         return Ok(reads?);
     };
@@ -113,6 +119,31 @@ pub(super) fn of_office(
         return Err(Rejection::NotAllowed { denial }.into());
     }
     Ok(())
+}
+
+/// Whether the officer who entered `made` asks to amend it, or withdraws their own request. They
+/// must still have the role and area in which they entered it.
+fn is_authors_request(
+    work: &Work<'_>,
+    step: RevertStep,
+    current: &PersonVersion,
+    made: &PersonVersion,
+) -> Result<bool, ViewFault> {
+    let actor = &work.envelope.actor;
+    let is_own = |version: &PersonVersion| {
+        let author = &version.provenance.actor;
+        author.principal == actor.principal && author.role == actor.role
+    };
+    if !work.has(Feature::AuthorRequestsReversal) || !is_own(made) {
+        return Ok(false);
+    }
+    Ok(match (step, current.revision.request) {
+        (RevertStep::Request, _) => true,
+        (RevertStep::Withdraw, Some((_, asked))) => {
+            is_own(&work.version_at(current.person, asked)?)
+        }
+        (RevertStep::Withdraw, None) | (RevertStep::Revert, _) => false,
+    })
 }
 
 /// Returns the current data without the changes that `made` entered.

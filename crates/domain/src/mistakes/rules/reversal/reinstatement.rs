@@ -19,7 +19,8 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
     use FindingCode::*;
     let party = &mut event.parties[0];
     let person = party.next.person;
-    let form = work.document_key(&work.version_at(person, VersionNumber(1))?)?;
+    let first = work.version_at(person, VersionNumber(1))?;
+    let form = work.document_key(&first.with_right_document(work.history(person)?.iter()))?;
     if let Some(other) = work.view.person_by_form(&form)? {
         blocked_by(Some(&work.version_at(other, VersionNumber(1))?))?;
     }

@@ -35,13 +35,18 @@ pub(super) fn is_outdated(
             || item.value(&old) != item.value(&new);
         let was_exported = exported.is_some_and(|it| after.version <= it)
             && (row.terms.exported_time).is_none_or(|it| after.provenance.time <= it);
-        if !is_changed
-            || was_exported
-            || Standing::of(after, &record.versions) == Standing::Reverted
-        {
+        if !is_changed || was_exported {
             return false;
         }
         let repeats = overlay.repeats(item, &before.data) || overlay.repeats(item, &old);
+        if Standing::of(after, &record.versions) == Standing::Reverted {
+            // The reversal brings a relative back with the name and PIN that they have by then.
+            let mut later = record
+                .versions
+                .iter()
+                .filter(|it| it.version > after.version);
+            return repeats && !later.any(|it| overlay.repeats(item, &it.data));
+        }
         let written = row.sent.head.document.issued.filter(|_| exported.is_none());
         let order = written.map(|it| it.cmp(&day_of(after, &record.first)));
         let is_newer = order == Some(Ordering::Greater);

@@ -182,6 +182,24 @@ pub(super) fn is_vaguer_household(old: &PersonData, new: &PersonData) -> bool {
     both.is_some_and(|(old, new)| household(old, new).as_ref() == Some(old))
 }
 
+/// Whether `new` has the head of `old` and the same relation to them, or only says less of either.
+pub(super) fn repeats_relation(old: &Household, new: &Household) -> bool {
+    let is_same_head = match (old.head(), new.head()) {
+        (Some(old), Some(new)) => match old.pin.zip(new.pin) {
+            Some((old, new)) => old == new,
+            None => {
+                is_same_name(&old.name, &new.name)
+                    || is_vaguer_name(old.name.as_str(), new.name.as_str())
+            }
+        },
+        (old, new) => old.is_none() && new.is_none(),
+    };
+    let mut texts = old.relation_text().into_iter().zip(new.relation_text());
+    let is_same_relation = old.relation() == new.relation()
+        && texts.all(|(old, new)| is_same_text(old.as_str(), new.as_str()));
+    is_same_head && (is_same_relation || is_vaguer_relation(old, new))
+}
+
 /// `None` if the row's household has another head, or makes another person the head.
 fn household(old: &Household, new: &Household) -> Option<Household> {
     let mut head = new.head().cloned();

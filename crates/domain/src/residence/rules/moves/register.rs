@@ -67,6 +67,7 @@ impl Register for Moves {
                 mover.state = cause.map_or(mover.state, |(_, state)| *state);
             }
             request.state = MoveState::Lapsed;
+            request.reason = None;
             request.closed = Some(Stamp {
                 time: work.time,
                 by: None,

@@ -44,6 +44,7 @@ impl Registry {
             expected_version: None,
             serial: None,
             reason: None,
+            objection: None,
             step: CardStep::RecordLateHits(result),
         };
         let sent = self.send(centre(), Command::Card(command.into()));
@@ -72,6 +73,20 @@ impl Registry {
         let earlier = earlier_captures(&self.view, &self.applicant(), &self.card(file)).unwrap();
         Vec::from_iter(earlier.iter().map(|(id, capture)| (id.0, capture.round)))
     }
+}
+
+#[test]
+fn a_file_with_other_fingers_is_not_produced_after_a_withdrawn_duplicate_is_confirmed() {
+    let (mut registry, _) = Registry::with_hit(FeatureLevel::LATEST);
+    assert_eq!(
+        registry.review(centre(), 2, Confirmed),
+        Ok(CardState::Withdrawn)
+    );
+    // The new fingers match nobody, so the file has no finding of its own.
+    registry.apply_and_pass();
+    assert_eq!(registry.card(3).checks.findings, []);
+    assert_eq!(registry.step(Approve), Err(FindingUnresolved));
+    assert_eq!(registry.step(unsigned_lease(60)), Err(CardRule::State));
 }
 
 #[test]
