@@ -43,7 +43,8 @@ pub(crate) struct Capture {
     /// Write the cropped portrait to a new JPEG file, also with --dry-run
     #[arg(long, value_name = "FILE", requires = "images")]
     portrait_out: Option<PathBuf>,
-    /// Identifying features, stored on the chip
+    /// Identifying features, stored on the chip [default: those of the last capture, or of the
+    /// replaced card]
     #[arg(long, value_name = "TEXT")]
     features: Option<String>,
     #[command(flatten)]
@@ -102,7 +103,6 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
         read_cropped_images(it, "--images", Some(crop), &mut faults)
     })?;
     let mut capture = images::capture(1, &files);
-    capture.features = arguments.features.clone().unwrap_or_default();
     for text in &arguments.missing {
         match read_missing(text) {
             Ok(missing) => capture.images.extend(missing),
@@ -124,6 +124,10 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
     }
     let session = Session::open(global, Usual::Nobody)?;
     let card = file_of(&session, &pin, 0, "card capture").await?;
+    capture.features = match &arguments.features {
+        Some(given) => given.clone(),
+        None => known_features(&session, &card).await?,
+    };
     let latest = card.capture.unwrap_or_default();
     // If the earlier attempt took effect, repeat its command exactly to get its outcome.
     let repeats = entry.write.is_retry()
@@ -149,6 +153,20 @@ pub(super) async fn capture(global: &Global, arguments: &Capture) -> Result<Exit
         .await?;
     }
     write::submit(global, &entry.write, command).await
+}
+
+/// The features of the file's last capture, or else those of the card that it replaces.
+async fn known_features(session: &Session, card: &v1::Card) -> Result<String, Failure> {
+    let mut capture = card.capture.clone();
+    if capture.is_none() && card.replaces != 0 {
+        capture = match file_of(session, "", card.replaces, "card capture").await {
+            Ok(replaced) => replaced.capture,
+            // The office may not be allowed to read the earlier file.
+            Err(failure) if failure.exit == Exit::Denied => None,
+            Err(failure) => return Err(failure),
+        };
+    }
+    Ok(capture.unwrap_or_default().features)
 }
 
 /// Reads and validates the images in a directory. Errors name the position and not the path, which

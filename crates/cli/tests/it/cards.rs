@@ -136,6 +136,13 @@ async fn a_card_is_issued_verified_held_and_lost() {
     step(OFFICE, "apply --ground lost --document CC01-2", 0);
     let files = read(&desk, OFFICE, &format!("get {pin} --history"), 0);
     assert_eq!(files["cards"][1]["history"][6]["spoiled_serial"], 101);
+    // The features come from the lost card, and then from the last capture.
+    for (flag, kept) in [("", "scar"), ("--features mole", "mole"), ("", "mole")] {
+        let capture = format!("capture --images scans --missing left-ring=absent {flag}");
+        step(OFFICE, &capture, 0);
+        let files = read(&desk, OFFICE, &format!("get {pin}"), 0);
+        assert_eq!(files["cards"][0]["features"], kept);
+    }
     desk.types(&format!("grep -l {pin} cluster/nodes/*/banyand.log"))
         .ends_with(1);
     finish(cluster, desk).await;
@@ -434,7 +441,7 @@ fn capture_despite_bad_input(desk: &Desk, pin: &str) {
         capture("--images scans", 2).failure()["faults"][0]["field"],
         "capture.left-ring"
     );
-    let good = "--images scans --missing left-ring=absent";
+    let good = "--images scans --missing left-ring=absent --features scar";
     shell("mv cluster/images/central cluster/images/recovery .");
     assert_eq!(
         capture(&format!("{good} --timeout 5"), 5).failure()["exit"],
