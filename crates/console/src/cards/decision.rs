@@ -81,7 +81,7 @@ pub(super) async fn take(page: &Page, file: &File, step: Step, input: &Input) ->
                 }
             }
         } @else if let Err(Some(refusal)) = &judged {
-            @if failure.is_none() { p.notice { (page.error_text(refusal)) } }
+            @if failure.is_none() && !matching::is_pending(card) { p.notice { (page.error_text(refusal)) } }
         } @else {
             p.notice { (page.t("cards.other_stage")) }
         }

@@ -59,6 +59,11 @@ pub(super) fn tag(page: &Page, card: &v1::Card) -> Html {
     }
 }
 
+/// Whether the file waits for the matcher or a reviewer, which [`notice`] explains.
+pub(super) fn is_pending(card: &v1::Card) -> bool {
+    matches!(card.screening(), Screening::Waiting | Screening::Review)
+}
+
 /// Explains why a file cannot advance.
 pub(super) fn notice(page: &Page, card: &v1::Card) -> Html {
     html! {

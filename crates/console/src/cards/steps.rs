@@ -11,7 +11,7 @@ use banyan_wire::v1::{
 use maud::{Html, html};
 
 use super::file::{File, path};
-use super::{OFFICES, decision, ground, preview};
+use super::{OFFICES, decision, ground, matching, preview};
 use crate::counter::jobs::Offers;
 use crate::form::{Field, Form, choices};
 use crate::{Failure, Input, Page, Reply, ui};
@@ -99,8 +99,7 @@ pub(super) fn next(page: &Page, card: &v1::Card) -> Option<(&'static str, String
 
 /// Says which card rule keeps this officer from the usual step. The matcher has its own notice.
 pub(super) fn obstacle(page: &Page, card: &v1::Card) -> Html {
-    let is_matching = matches!(card.screening(), Screening::Waiting | Screening::Review);
-    let step = advancing(card).filter(|_| !is_matching);
+    let step = advancing(card).filter(|_| !matching::is_pending(card));
     let refusal = step.and_then(|step| judge(page, card, step).err().flatten());
     html! {
         @if let Some(refusal) = refusal.filter(|it| it.known_code() == Some(Code::CardRefused)) {

@@ -240,6 +240,27 @@ fn delivery_needs_a_recent_check_of_the_holder_or_a_review() {
 }
 
 #[test]
+fn a_hold_and_not_the_missing_fingers_explains_why_delivery_is_not_offered() {
+    let mut registry = Registry::new();
+    registry.steps(&life_cycle(CardGround::FirstIssue));
+    registry.report_progress(0, 0);
+    let steps = life_cycle(CardGround::Damaged);
+    registry.steps(&steps[..3]);
+    registry.steps(&[RecordScreening(found(1, &[]))]);
+    registry.steps(&steps[3..6]);
+    let offer = |registry: &Registry| {
+        let (card, names) = (registry.card(2), [CommandName::DeliverCard]);
+        let offers = law::offers_on_card(&registry.view, &centre(), &card, &names, registry.now);
+        offers.unwrap().remove(0).1
+    };
+    assert_eq!(offer(&registry), law::Offer::Allowed);
+    registry.steps(&[CardStep::Hold]);
+    let (rule, state) = (CardRule::CardHeld, None);
+    let held = Rejection::CardRefused { rule, state };
+    assert_eq!(offer(&registry), law::Offer::Refused(held));
+}
+
+#[test]
 fn a_childs_exemption_does_not_survive_a_corrected_birth_date() {
     let mut registry = Registry::checked("2021-12-01");
     registry.now = day("2027-11-30").midnight_in_viet_nam();

@@ -41,11 +41,17 @@ pub fn offers_on_card(
                 step,
             };
             let judged = match case.tries(command, Command::Card, rules::decide)? {
-                // The form for a delivery starts with that check.
+                // The form for a delivery starts with that check, so only a hold is left.
                 Err(Rejection::CardRefused {
                     rule: CardRule::HolderUnverified,
                     ..
-                }) if view.holds(&holder)?.is_empty() => Ok(()),
+                }) => match view.holds(&holder)?.is_empty() {
+                    true => Ok(()),
+                    false => Err(Rejection::CardRefused {
+                        rule: CardRule::CardHeld,
+                        state: None,
+                    }),
+                },
                 judged => judged,
             };
             let judged = judged.and(unless_own(case.is_own_affair));
