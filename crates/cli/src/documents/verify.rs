@@ -209,7 +209,11 @@ fn scanned(source: &str) -> Result<String, Failure> {
     let bytes = match source {
         "-" => read("standard input", Ok(io::stdin()))?,
         _ if is_code && !Path::new(source).exists() => return Ok(source.into()),
-        _ => read(source, File::open(source))?,
+        _ => read(source, File::open(source)).map_err(|failure| {
+            failure.with_advice(
+                "Pass the PDF, or the text of its QR code. The printed number cannot be checked.",
+            )
+        })?,
     };
     if [&b"%PDF"[..], b"\x89PNG", b"\xff\xd8"]
         .iter()

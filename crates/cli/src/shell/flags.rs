@@ -15,9 +15,21 @@ const GROUPS: [&str; 9] = [
     "purpose",
 ];
 
+/// Starts of paths that arguments spell differently.
+const RENAMED: [(&str, &str); 4] = [
+    ("capture.", ""),
+    ("entry.purpose.feed.kinds", "events"),
+    ("entry.purpose.feed.area", "event_area"),
+    ("entry.purpose.feed.daily_limit", "event_limit"),
+];
+
 /// The argument of `command` that fills the field at `path`, or else the path in plain words.
 /// Anything that is not a path is returned unchanged.
 pub(crate) fn name_of(command: &Command, path: &str) -> String {
+    let renamed = RENAMED
+        .iter()
+        .find_map(|(old, new)| Some([*new, path.strip_prefix(*old)?].concat()));
+    let path = renamed.as_deref().unwrap_or(path);
     let is_of_path =
         |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || "_.[]".contains(it);
     if !path.chars().all(is_of_path) {
@@ -93,11 +105,14 @@ mod tests {
     #[test]
     fn a_fault_names_the_flag_that_was_typed() {
         let cli = crate::Cli::command();
-        let register = |noun: &str| {
-            cli.find_subcommand(noun)
-                .unwrap()
-                .find_subcommand("register")
-                .unwrap()
+        let command = |noun: &str| {
+            let verb = match noun {
+                "card" => "capture",
+                "purpose" => "add",
+                _ => "register",
+            };
+            let verbs = cli.find_subcommand(noun).unwrap();
+            verbs.find_subcommand(verb).unwrap()
         };
         for (noun, path, expected) in [
             ("birth", "data.birth_date.month", "--birth-date"),
@@ -111,8 +126,15 @@ mod tests {
             ("death", "document.issued", "--issued"),
             ("death", "death.date.day", "--date"),
             ("death", "guests[0].birth_date", "guests no. 1, birth date"),
+            ("card", "capture.left-ring", "left-ring"),
+            ("card", "capture.thumbs", "thumbs"),
+            ("card", "capture.features", "--features"),
+            ("purpose", "entry.purpose.feed.kinds", "--events"),
+            ("purpose", "entry.purpose.feed.area", "--event-area"),
+            ("purpose", "entry.purpose.feed.daily_limit", "--event-limit"),
+            ("purpose", "entry.purpose.daily_limit", "--daily-limit"),
         ] {
-            assert_eq!(name_of(register(noun), path), expected);
+            assert_eq!(name_of(command(noun), path), expected);
         }
     }
 }

@@ -63,9 +63,12 @@ pub(crate) async fn scanned(page: &Page, text: &str) -> Result<Option<Html>, v1:
     Ok(Some(verdict(page.language, &response)))
 }
 
-/// Whether the text has the form of a document's code, regardless of its signer.
+/// Whether the text is a document's code or the start of one, regardless of its signer.
 pub(crate) fn is_code(text: &str) -> bool {
-    is_legacy(text) || KeySet::default().verify(text).err() != Some(Invalid::Malformed)
+    // Every code begins with `{"alg"` in Base64.
+    text.contains("eyJhbGci")
+        || is_legacy(text)
+        || KeySet::default().verify(text).err() != Some(Invalid::Malformed)
 }
 
 pub(super) async fn keys(page: Page) -> Reply {
@@ -169,6 +172,7 @@ mod tests {
     #[test]
     fn a_code_is_told_from_a_search() {
         assert!(is_code("BNY1.AAAA"));
+        assert!(is_code("https://example.org/verify#eyJhbGciOiJFUzI1NiIs"));
         for text in ["", "Lê Văn Mẫu 3.4.1990", "001090123456", "77/2019"] {
             assert!(!is_code(text), "{text}");
         }
