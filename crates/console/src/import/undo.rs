@@ -133,35 +133,50 @@ pub(super) async fn form(
     })
 }
 
-/// Takes the import's open referrals out of the centre's queue, and returns how many.
+/// What a step does to the rows that the import referred to the centre.
+#[derive(Default, Clone, Copy)]
+struct Referred {
+    withdrawn: u64,
+    /// Their records are not the import's, so they stay.
+    confirmed: u64,
+}
+
+/// Takes the import's open referrals out of the centre's queue.
 async fn withdraw_referrals(
     page: &Page,
     id: &str,
     step: UndoStep,
     dry_run: bool,
-) -> Result<u64, ErrorDetail> {
+) -> Result<Referred, ErrorDetail> {
+    let mut referred = Referred::default();
     if !matches!(step, UndoStep::Request | UndoStep::Approve) {
-        return Ok(0);
+        return Ok(referred);
     }
     let mut request = v1::ListDraftsRequest {
         kind: v1::DraftKind::Referral.into(),
         purpose: page.purpose(),
         ..Default::default()
     };
-    let mut withdrawn = 0;
     loop {
         let listed = page.call(request.clone()).await?;
+        let rows = Vec::from_iter(listed.drafts.iter().filter_map(Referral::of));
+        let is_confirmed = |row: &&Referral| {
+            matches!(row.state, referrals::State::Confirmed { .. })
+                && row.import.eq_ignore_ascii_case(id)
+        };
+        referred.confirmed += rows.iter().filter(is_confirmed).count() as u64;
         let commands = Vec::from_iter(
-            (listed.drafts.iter().filter_map(Referral::of))
+            rows.iter()
                 .filter(|row| row.is_undone_with(id))
                 .map(|row| row.saved_as(referrals::State::Withdrawn, Some(page.office()))),
         );
         if !commands.is_empty() {
             let refusals = submit(page, "", commands, dry_run).await?;
-            withdrawn += refusals.iter().filter(|refusal| refusal.is_none()).count() as u64;
+            referred.withdrawn +=
+                refusals.iter().filter(|refusal| refusal.is_none()).count() as u64;
         }
         if listed.cursor.is_empty() {
-            return Ok(withdrawn);
+            return Ok(referred);
         }
         request.cursor = listed.cursor;
     }
@@ -225,12 +240,15 @@ async fn submit(
     Ok(refusals)
 }
 
-fn effects(page: &Page, records: usize, referred: u64, kept: &Kept<'_>) -> Html {
+fn effects(page: &Page, records: usize, referred: Referred, kept: &Kept<'_>) -> Html {
     let rows = html! { @for (it, cause) in kept { tr { td { a href=(it.path) { (it.identity) } } td { (page.error_text(cause)) } } } };
     let heads = ["import.person", "field.reason"].map(|key| page.t(key));
     html! {
         p.notice.warn { strong { (page.tf("import.affected", &[&page.number((records - kept.len()) as u64)])) } }
-        @if referred > 0 { p { (page.tf("referral.undone", &[&page.number(referred)])) } }
+        @if referred.withdrawn > 0 { p { (page.tf("referral.undone", &[&page.number(referred.withdrawn)])) } }
+        @if referred.confirmed > 0 {
+            p.notice.warn { (page.tf("referral.stay", &[&page.number(referred.confirmed)])) }
+        }
         @if !kept.is_empty() {
             @let title = page.tf("import.kept", &[&page.number(kept.len() as u64)]);
             h2 { (title) }

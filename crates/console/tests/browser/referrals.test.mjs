@@ -129,6 +129,14 @@ test("referred rows", async (t) => {
     assert.ok(members.some(({ pin }) => pin === WIFE));
   });
 
+  await t.test("the review of an undo says that confirmed records stay", async () => {
+    const [{ id }] = (await cluster.api("imports/list", {})).imports;
+    await ward.goto(`/console/import/${id}/undo`);
+    await fill(ward, { reason: "Nhầm tệp", "document.number": "QĐ-1" });
+    await follow(ward, "Continue");
+    await shows(ward, /withdrawn at once: 1[^]*the centre has confirmed: 2\. This does not void/);
+  });
+
   await t.test("the declined row returns only when corrected, and is withdrawn", async () => {
     await preview(LIST);
     await press("import", "Import finished");
