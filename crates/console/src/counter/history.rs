@@ -5,7 +5,7 @@ use banyan_domain::legacy::Repair;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Html, html};
 
-use super::source_document::Correctable;
+use super::source_document::{self, Correctable};
 use super::{OFFICES, family, record, reversal};
 use crate::person::{self, ByNumber, Row, word};
 use crate::places::Naming;
@@ -48,6 +48,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                     li {
                         (provenance(&page, versions[..at].last(), version))
                         (reversal::marks(&page, version))
+                        (source_document::mark(&page, version.version, &versions))
                         @if let Some(before) = versions[..at].last() {
                             (named_differences(&page, before, version, &linked))
                         } @else {

@@ -6,15 +6,16 @@ use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 use maud::{Html, html};
 
 use super::events::Draft;
-use super::{OFFICES, history};
+use super::{OFFICES, history, reversal};
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 /// How many versions back a reply looks for changes since the request.
 const VERSIONS_MAX: u32 = 20;
 /// The commands that put a mistake right. Any other records a new event.
-const CORRECTIONS: [CommandName; 5] = [
+const CORRECTIONS: [CommandName; 6] = [
     CommandName::CorrectPerson,
+    CommandName::CorrectDocument,
     CommandName::RevertEvent,
     CommandName::AnnulDeath,
     CommandName::MergeRecords,
@@ -126,10 +127,15 @@ async fn changes_since(
     time_ms: i64,
 ) -> Result<Html, Failure> {
     let after = subject.version.saturating_sub(VERSIONS_MAX);
-    let versions = history::read(page, &subject.pin, after, VERSIONS_MAX).await?;
+    let read = history::read_page(page, &subject.pin, after, VERSIONS_MAX).await?;
     Ok(html! {
-        @for pair in versions.windows(2).filter(|pair| corrects_after(&pair[1], time_ms)) {
-            (history::differences(page, &pair[0], &pair[1]))
+        @for [before, it] in read.versions.array_windows::<2>().filter(|[_, it]| corrects_after(it, time_ms)) {
+            (history::differences(page, before, it))
+            // These corrections change no item of the record.
+            (reversal::marks(page, it))
+            @for relation in read.relations.iter().filter(|relation| relation.version == it.version) {
+                (history::corrected_relation(page, relation))
+            }
         }
     })
 }
@@ -156,6 +162,7 @@ mod tests {
             ..Default::default()
         };
         assert!(corrects_after(&made(CommandName::CorrectPerson, 2), 1));
+        assert!(corrects_after(&made(CommandName::CorrectDocument, 2), 1));
         assert!(!corrects_after(&made(CommandName::CorrectPerson, 1), 1));
         assert!(!corrects_after(&made(CommandName::JoinHousehold, 2), 1));
     }

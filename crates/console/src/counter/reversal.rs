@@ -305,7 +305,10 @@ pub(super) fn links(
     let job = job.map(|it| (TAKE_BACK, format!("/console/counter/{it}?person={id}")));
     let back = actions(event, reversible).find(|action| *action != REDATE);
     let why_not = back.and_then(|_| blocked(page, id, version));
-    let open = actions(event, reversible).filter(|action| *action == REDATE || why_not.is_none());
+    let is_asked = open_request(subject).is_some_and(|it| it.version == version);
+    let must_wait = is_asked && awaits_another(page, subject);
+    let open = actions(event, reversible)
+        .filter(|action| !must_wait && (*action == REDATE || why_not.is_none()));
     let links = Vec::from_iter(
         job.into_iter()
             .chain(open.map(|it| (it, form_path(id, version, it))))
@@ -328,7 +331,13 @@ pub(super) fn links(
     }
 }
 
-/// Returns the answers to a record's open request, as message keys and paths.
+/// Whether this officer may not confirm the record's open request.
+pub(super) fn awaits_another(page: &Page, subject: &v1::PersonVersion) -> bool {
+    let person = PersonId(subject.person_id);
+    page.service().request_awaits_another(page.actor(), person)
+}
+
+/// Returns the confirmation and the refusal of a record's open request, as message keys and paths.
 pub(super) fn answers(subject: &v1::PersonVersion) -> Vec<(&'static str, String)> {
     let Some(asked) = open_request(subject) else {
         return Vec::new();
@@ -354,8 +363,14 @@ async fn describe_request(page: &Page, subject: &v1::PersonVersion) -> Result<Ht
 pub(super) async fn notice(page: &Page, subject: &v1::PersonVersion) -> Result<Html, ErrorDetail> {
     if open_request(subject).is_some() {
         let request = describe_request(page, subject).await?;
+        let must_wait = awaits_another(page, subject);
+        let answers = answers(subject).into_iter().skip(must_wait.into());
         return Ok(html! {
-            .notice.next-step { (request) .actions { @for (label, path) in answers(subject) { a href=(path) { (page.t(label)) } } } }
+            .notice.next-step {
+                (request)
+                @if must_wait { p { strong { (page.t("mistake.awaits_another")) } } }
+                .actions { @for (label, path) in answers { a href=(path) { (page.t(label)) } } }
+            }
         });
     }
     if subject.life_status() != LifeStatus::Voided {

@@ -53,8 +53,9 @@ pub(super) async fn form(
 async fn prepare(page: &Page, id: u64, version: u32, input: &mut Input) -> Result<Html, Failure> {
     let subject = page.person(id).await?;
     let number = person::number(&subject);
-    let mut read = history::read(page, &number, version.saturating_sub(1), 1).await?;
-    let entry = read.pop().filter(|it| it.version == version);
+    let after = version.saturating_sub(1);
+    let read = history::read(page, &number, after, history::VERSIONS_PER_PAGE).await?;
+    let entry = read.first().filter(|it| it.version == version);
     let entry = entry.ok_or(Failure::NotFound)?;
     let source = entry.provenance.as_ref();
     if let Some(document) = source.and_then(|it| it.document.as_ref()) {
@@ -64,9 +65,23 @@ async fn prepare(page: &Page, id: u64, version: u32, input: &mut Input) -> Resul
     Ok(html! {
         section.card {
             p { (person::link(&subject)) " · " (person::birth_date(&subject)) }
-            (history::provenance(page, None, &entry))
+            (history::provenance(page, None, entry))
+            (mark(page, version, &read))
         }
     })
+}
+
+/// Says which number the last of `versions` that corrects an entry's document has given it.
+pub(super) fn mark(page: &Page, entry: u32, versions: &[v1::PersonVersion]) -> Html {
+    let mut versions = versions.iter();
+    let last = versions.rfind(|it| it.revision.iter().any(|it| it.corrects_document == entry));
+    html! {
+        @if let Some(last) = last {
+            @let document = last.provenance.as_ref().and_then(|it| it.document.as_ref());
+            @let number = document.map_or("", |it| &it.number);
+            p { span.tag.warn { (page.tf("mistake.renumbered", &[&number, &last.version])) } }
+        }
+    }
 }
 
 /// The versions of a record whose document the officer can correct.

@@ -137,7 +137,8 @@ fn row(page: &Page, queue: WorkQueue, subject: &v1::PersonVersion, item: &v1::Wo
             @if !actions.is_empty() {
                 ul.task-actions { @for (label, path) in actions { li { a href=(path) { (page.t(label)) } } } }
             } @else if subject.withheld.is_empty() {
-                span.muted { (page.t("queue.for_centre")) }
+                @let is_reversal = item.task.iter().any(|it| it.kind() == TaskKind::RevertRequested);
+                span.muted { (page.t(if is_reversal { "mistake.awaits_another" } else { "queue.for_centre" })) }
             } @else {
                 // After a visitor's stay, the office can name them only by their number.
                 form method="post" action="/console/counter/end-stay" {
@@ -202,6 +203,9 @@ fn actions(
         }
         Some(TaskKind::CardStaysRevoked | TaskKind::PinReplaced) => {
             vec![tab("civil.mark_told", "correct?change.reviewed=on")]
+        }
+        Some(TaskKind::RevertRequested) if super::reversal::awaits_another(page, subject) => {
+            Vec::new()
         }
         Some(TaskKind::RevertRequested) => super::reversal::answers(subject),
         Some(TaskKind::EventsToAssign | TaskKind::ReversalToCheck) => vec![

@@ -58,6 +58,12 @@ test("mistakes are taken back", async (t) => {
     await amend(ward, "date");
     await review(ward, { date: "02/01/2025" });
     await save(ward, /until another officer confirms/);
+    for (const path of ["", "/history"]) {
+      await open(ward, HEAD, path);
+      assert.equal(await ward.locator('a[href*="/revert/"]:not([href$=decline])').count(), 0);
+    }
+    await ward.goto("/console/tasks?queue=tasks");
+    await shows(ward, /Waiting for another officer or a higher office/);
     await open(centre, HEAD);
     await shows(centre, /Theo kết quả xác minh[^]*is 02\/01\/2025/);
     await inspectBoth(centre, "request");
@@ -107,6 +113,28 @@ test("mistakes are taken back", async (t) => {
       await shows(other, /Check your answers[^]*Tạ Văn Kỷ[^]*Death registration/);
     }
     await save(other, /until another officer confirms/);
+  });
+
+  await t.test("a corrected relation or document number answers a citizen's request", async () => {
+    await enter("lan@ward", `household join ${SON} ${SINGLE} --relation child --consented`);
+    const corrections = [
+      [SON, "correct", "--relation sibling --expected-version", /Relation to the head: /],
+      [SINGLE, "correct-document", "1", /right document for version 1/],
+    ];
+    for (const [pin, command, rest, shown] of corrections) {
+      const { person_id: id, version } = await person(pin);
+      await ward.goto(`/console/counter/request-correction?person=${id}`);
+      await fill(ward, { text: "Ghi nhầm", "document.number": "DN-1" });
+      await follow(ward, "Continue");
+      await follow(ward, "Confirm and save");
+      const flags = command === "correct" ? `${rest} ${version}` : rest;
+      await enter("centre@central", `person ${command} ${pin} ${flags} --reason typo`);
+      await ward.goto(`/console/tasks/requests/${id}/1`);
+      await shows(ward, /Corrections since this request/);
+      await shows(ward, shown);
+    }
+    await open(ward, SINGLE, "/history");
+    await shows(ward, /Number corrected to D1 in version/);
   });
 
   await t.test("a reform is withdrawn", async () => {

@@ -21,7 +21,7 @@ pub use items::{ITEM_LISTS, Item, ItemList};
 pub use job::Job;
 pub(crate) use jurisdiction::Jurisdiction;
 pub use readers::offers::cards::offers_on_card;
-pub use readers::offers::obstacle::obstacle_to_reversal;
+pub use readers::offers::obstacle::{denial_of_request, obstacle_to_reversal};
 pub use readers::offers::{Offer, links_for, offers_on, offers_to};
 
 coded! {

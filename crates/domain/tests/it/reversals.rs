@@ -1,11 +1,13 @@
 //! Who may amend an event and when that is refused. The random histories check the results.
 
+use banyan_domain::law::denial_of_request;
 use banyan_domain::{
     CommandName, LifeStatus, PersonId, PersonVersion, Pin, Reversal, TaskKind, View as _,
 };
 
+use crate::fixtures::{centre, registrar};
 use crate::story::Registry;
-use crate::words::{Given, fields};
+use crate::words::{Given, TODAY, fields, noon};
 
 const PINS: [(&str, &str); 4] = [
     ("$man", "040060700201"),
@@ -55,6 +57,22 @@ fn record(registry: &Registry, person: u64) -> PersonVersion {
 
 pub(crate) fn has_task(registry: &Registry, kind: TaskKind) -> bool {
     registry.view.tasks().iter().any(|it| it.0.kind == kind)
+}
+
+#[test]
+fn a_request_tells_who_cannot_confirm_it() {
+    let registry = story(
+        "RecordDeath; pin: $man; died: DECEASED 2026-10-01
+        RequestRevert; pin: $man; event: RecordDeath; on: 2026-01-10",
+    );
+    let stored = record(&registry, 1);
+    let is_denied = |actor| {
+        let denial = denial_of_request(&registry.view, &actor, &stored, noon(TODAY));
+        denial.unwrap().is_some()
+    };
+    assert!(is_denied(centre()), "the officer who entered the death");
+    assert!(is_denied(registrar("16663")), "the home ward");
+    assert!(!is_denied(registrar("40")));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Reads a history in which events were taken back or given another date.
 
 use banyan_domain::engine::Feature;
-use banyan_domain::law::obstacle_to_reversal;
+use banyan_domain::law::{denial_of_request, obstacle_to_reversal};
 use banyan_domain::mistakes::{EventEffect, Standing, correctable_documents};
 use banyan_domain::{
     Actor, CalendarDate, HouseholdVersion, PersonId, PersonVersion, Timestamp, VersionNumber,
@@ -126,6 +126,18 @@ impl Service {
             None => Ok(None),
         });
         Some(v1::ErrorDetail::rejected(rejected_to_wire(&found.ok()??)))
+    }
+
+    /// Whether somebody other than `actor` must confirm the record's open request. Not part of the
+    /// stable API.
+    #[must_use]
+    pub fn request_awaits_another(&self, actor: &Actor, person: PersonId) -> bool {
+        let now = Timestamp(self.clock.now_ms());
+        let denial = self.read_local(|view| match view.version(person)? {
+            Some(record) => denial_of_request(view, actor, &record, now),
+            None => Ok(None),
+        });
+        matches!(denial, Ok(Some(_)))
     }
 
     /// The versions of a record whose source document `actor` can correct, or none if the state

@@ -1,4 +1,4 @@
-//! Whether a later entry keeps an event from being taken back.
+//! What keeps an officer from taking an event back.
 
 use super::trial::reason;
 use super::with_case;
@@ -38,4 +38,29 @@ pub fn obstacle_to_reversal(
             }
         )
     }))
+}
+
+/// The denial that this actor would get for confirming the record's open request, such as for
+/// having entered the event.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn denial_of_request(
+    view: &dyn View,
+    actor: &Actor,
+    stored: &PersonVersion,
+    now: Timestamp,
+) -> Result<Option<Rejection>, ViewFault> {
+    let Some((asked, _)) = stored.revision.request else {
+        return Ok(None);
+    };
+    let revert = RevertEvent {
+        date: asked.date,
+        ..RevertEvent::new(RevertStep::Revert, stored.whose(), asked.event, reason()?)
+    };
+    let judged = with_case(view, actor, stored, now, |case| {
+        case.tries(revert, Command::RevertEvent, reversal::decide)
+    })?;
+    let is_denial = |rejection: &Rejection| matches!(rejection, Rejection::NotAllowed { .. });
+    Ok(judged.err().filter(is_denial))
 }
