@@ -8,9 +8,10 @@ mod registered;
 
 use axum::extract::Path;
 use axum::response::Response;
+use banyan_domain::engine::Feature;
 use banyan_domain::{CommandName, DocumentKind, FIELDS, FieldInfo, FindingCode, PersonField};
 use banyan_wire::errors::Code;
-use banyan_wire::person::Entry;
+use banyan_wire::person::{Entry, person_data_from_wire};
 use banyan_wire::v1::{self, command::Kind};
 use maud::{Html, html};
 
@@ -102,7 +103,12 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     fields.extend(source_fields(&page, CommandName::CorrectPerson, &mut input));
     let meanwhile = meanwhile(&page, &opened, &before, &after);
     let head = Box::pin(chosen.notice(&page, &before)).await;
+    // Until the upgrade is finalized, the registry accepts a correction that changes nothing.
+    let is_empty = !(page.service().enables(Feature::EffectRequired) || is_review)
+        && !input.checked(CONFIRMS)
+        && is_same(&before, &after);
     let form = Form::new(TITLE, fields)
+        .refuse_if(is_empty, Code::NothingToChange.name())
         .intro(html! { (about) (head) (meanwhile) @if !parents.is_empty() { p.notice { (page.t("civil.wrong_parent")) } } p { a href={ (ui::person_path(id)) "/correct" } { (page.t("civil.other_items")) } } })
         .review_note(person_form::name_warnings(&page, &input));
     let command = command(&input, &after, &entries, chosen);
@@ -223,6 +229,12 @@ fn meanwhile(
             }
         }
     }
+}
+
+/// Compares the data as the registry would store it, whatever its Unicode form.
+fn is_same(before: &v1::PersonVersion, after: &v1::PersonVersion) -> bool {
+    let stored = |it: &v1::PersonVersion| person_data_from_wire(it.data.as_ref()?, "").ok();
+    stored(before) == stored(after)
 }
 
 /// A version of the record with this key. After a merge, the form's number names another record.

@@ -28,7 +28,7 @@ pub(crate) fn post(api: &Api, who: &str, path: &str, form: &str) -> String {
     page
 }
 
-fn follow(api: &Api, node: usize, who: &str, response: String) -> (u16, String) {
+pub(crate) fn follow(api: &Api, node: usize, who: &str, response: String) -> (u16, String) {
     match response.split_once("\r\nlocation: /console/") {
         Some((_, rest)) => get(api, node, who, rest.lines().next().unwrap()),
         None => (response[9..12].parse().unwrap(), response),

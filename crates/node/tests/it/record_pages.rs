@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::api::{Api, CENTRE, SECOND, WARD, data, day, ha_noi, name, vinh, with};
 use super::cards::image_store;
-use super::console::{page, post};
+use super::console::{follow, page, post};
 
 fn man(api: &Api) -> String {
     api.person(data("Ba", "1990-02-03", "male", &vinh()))
@@ -161,4 +161,21 @@ fn the_review_of_a_relations_correction_shows_the_old_and_the_new_one() {
     );
     let expected = json!({"before": "co_tenant", "after": "sibling"});
     assert_eq!(review["effects"]["households"][0]["corrected"], expected);
+}
+
+#[test]
+fn a_correction_without_a_change_is_refused_before_the_upgrade_too() {
+    let api = Api::start(1, "[node]\nfeature_level_max = 4\n");
+    let (pin, key) = (man(&api), api.key().replace('-', ""));
+    let review = |name: &str| {
+        let form = format!(
+            "key={key}&step=review&pin={pin}&expected_version=1&name=Tạ+Đình+{name}&reason=Test\
+             &document.kind=2&document.number=1&legal_basis=3&change.name=on"
+        );
+        let line = "POST /console/persons/1/correct?change.name=on";
+        let headers = "Origin: https://node\r\nAccept-Language: en\r\n";
+        follow(&api, 0, WARD, api.raw(0, WARD, line, headers, &form)).1
+    };
+    assert!(review("Ba").contains("Nothing differs"));
+    assert!(review("Bảy").contains("Check your answers"));
 }
