@@ -44,8 +44,11 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
 pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) -> Reply {
     let file = File::read(&page, id).await?;
     let (mut input, files) = Input::multipart(parts).await?;
-    let mut are_stored = false;
+    let (mut are_stored, has_files) = (false, !files.is_empty());
     let result = match upload(&page, id, &mut input, files).await {
+        Ok(_) if !has_files && is_untouched(&page, &file.card, &input) => {
+            Err(ErrorDetail::new(Code::NothingToChange, ""))
+        }
         Ok(refusal) => {
             are_stored = refusal.is_none();
             let command = capture(&page, &file.card, &input);
@@ -64,6 +67,12 @@ pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) ->
         input = retry(input, blank(&page, &file.card), are_stored, &detail);
     }
     Ok((status(&detail), form(&page, &file, &input, Some(&detail))).into_response())
+}
+
+/// Whether the form still holds what `blank` copied from the last capture. A repeated submission
+/// has an earlier round.
+fn is_untouched(page: &Page, card: &v1::Card, input: &Input) -> bool {
+    card.capture.is_some() && capture(page, card, input) == capture(page, card, &blank(page, card))
 }
 
 /// The form after a rejection, which spends the key. The images stay if a card rule objected to

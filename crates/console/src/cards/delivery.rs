@@ -17,15 +17,17 @@ use maud::html;
 use super::capture::chooser;
 use super::file::{File, path};
 use super::preview;
-use super::steps::command;
+use super::steps::{command, require};
 use crate::failure::{is_temporary, status};
 use crate::form::Field;
 use crate::{Input, Page, Reply, ui};
 
 pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
+    let file = File::read(&page, id).await?;
+    require(&page, &file.card, v1::CardStep::Deliver)?;
     let mut input = Input::default();
     input.set("key", page.new_key());
-    Ok(form(&page, &File::read(&page, id).await?, &input, None))
+    Ok(form(&page, &file, &input, None))
 }
 
 pub(super) async fn submit(page: Page, Path(id): Path<u64>, parts: Multipart) -> Reply {

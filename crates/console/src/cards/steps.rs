@@ -54,6 +54,14 @@ pub(super) fn judge(page: &Page, card: &v1::Card, step: Step) -> Result<(), Opti
     }
 }
 
+/// Gives the reason instead of a form, when a link outlives the state that offered the step.
+pub(super) fn require(page: &Page, card: &v1::Card, step: Step) -> Result<(), Failure> {
+    match judge(page, card, step) {
+        Err(Some(refusal)) => Err(refusal.into()),
+        Ok(()) | Err(None) => Ok(()),
+    }
+}
+
 fn needs_decision(step: Step) -> bool {
     matches!(step, Step::Hold | Step::Release | Step::Revoke)
 }
@@ -218,6 +226,9 @@ pub(super) async fn take(
     let file = File::read(&page, id).await?;
     if matches!(step, Step::Check | Step::Approve) {
         return Box::pin(decision::take(&page, &file, step, &input)).await;
+    }
+    if input.is_new() {
+        require(&page, &file.card, step)?;
     }
     input.suggest("pin", &file.card.pin);
     input.suggest("version", file.card.version);

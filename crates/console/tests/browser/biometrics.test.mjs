@@ -79,6 +79,8 @@ test("one person, one card", async (t) => {
     await deliver(second, { serial: "102" });
     await shows(office, /serial is not the current one[^]*Compare serial 102/);
     assert.doesNotMatch(await office.innerText("[role=alert]"), /Choose the prints again/);
+    const otherTab = await office.context().newPage();
+    await otherTab.goto("/console/cards/1/delivery");
     await deliver(stranger);
     await shows(office, /Do not hand over the card/);
     await inspect(office, "delivery-refused");
@@ -86,7 +88,9 @@ test("one person, one card", async (t) => {
     await centre.goto("/console/cards/1");
     await follow(centre, "Open the review");
     // The reviewer has not seen this second finding, so the decision is refused.
-    await deliver([], { reason: "Tay bị <b>bỏng</b>" });
+    await fill(otherTab, { serial: "101", reason: "Tay bị <b>bỏng</b>" });
+    await follow(otherTab, "Check and deliver");
+    await otherTab.close();
     await follow(centre, "Clear the findings");
     await fill(centre, { reason: "Máy quét bẩn" });
     await follow(centre, "Continue");

@@ -102,6 +102,8 @@ test("a card and its holder", async (t) => {
     assert.doesNotMatch(await citizen.innerText("main"), /blurred/);
     await inspectBoth(citizen, "portal-card-returned");
     await office.goto("/console/cards/1/capture");
+    await follow(office, "Save images");
+    await shows(office, /Nothing differs from what is already saved/);
     assert.equal(await office.locator(".slot .tag.good").count(), 13);
     const scans = join(cluster.scratch, "scans");
     const portrait = (await readdir(scans)).find((it) => it.includes("portrait"));
