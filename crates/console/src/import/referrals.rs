@@ -203,6 +203,10 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             @for step in Step::open_to(&page, &referral) {
                 a.button.secondary href={ (path(&referral)) "/" (step.path()) } { (page.t(step.title())) }
             }
+            // An import that only referred rows is not in the list of imports.
+            @if !referral.import.is_empty() && Step::open_to(&page, &referral).contains(&Step::Withdraw) {
+                a href={ (super::path(&referral.import)) "/undo" } { (page.t("import.undo")) }
+            }
         }
     };
     Ok(page.render(page.t("referral.one"), body))

@@ -74,7 +74,12 @@ pub(super) async fn form(
     let (mut records, is_large) = list::read(&page, &id).await?;
     let has_final_pins = records.iter().any(|it| it.state == State::PinAssigned);
     records.retain(|it| it.state == step.from);
-    if is_large || records.is_empty() {
+    let has_work = !records.is_empty()
+        || Box::pin(withdraw_referrals(&page, &id, step.undo, true))
+            .await?
+            .withdrawn
+            > 0;
+    if is_large || !has_work {
         return Ok(ui::redirect(&super::path(&id)));
     }
     input.suggest("document.kind", v1::DocumentKind::AuthorityDecision as i32);
@@ -108,12 +113,10 @@ pub(super) async fn form(
     };
     let dry_run = Box::pin(async {
         let mut kept = send(&page, &id, step.undo, &records, &command, true).await?;
-        match kept.len() == records.len() {
+        let referred = Box::pin(withdraw_referrals(&page, &id, step.undo, true)).await?;
+        match !kept.is_empty() && kept.len() == records.len() && referred.withdrawn == 0 {
             true => Err(kept.swap_remove(0).1),
-            false => {
-                let referred = Box::pin(withdraw_referrals(&page, &id, step.undo, true)).await?;
-                Ok(effects(&page, records.len(), referred, &kept))
-            }
+            false => Ok(effects(&page, records.len(), referred, &kept)),
         }
     });
     let form = Box::pin(form.preview(&page, &input, dry_run)).await?;
@@ -124,6 +127,7 @@ pub(super) async fn form(
         send(&page, &id, step.undo, &records, &command, false).await
     });
     Ok(match taken.await {
+        Ok(_) if records.is_empty() => ui::redirect(super::referrals::PATH),
         Ok(_) => ui::redirect(&super::path(&id)),
         Err(detail) => {
             form.refuse_if(true, "import.interrupted")

@@ -72,7 +72,8 @@ test("referred rows", async (t) => {
     assert.equal(await ward.getByText("Waiting for the centre").count(), 3);
     await look(ward, "referrals-waiting");
     await follow(ward, "Kha Thị Mơ");
-    assert.deepEqual(await ward.locator("main .actions a").allInnerTexts(), ["Withdraw the row"]);
+    const actions = await ward.locator("main .actions a").allInnerTexts();
+    assert.deepEqual(actions, ["Withdraw the row", "Ask to undo the import"]);
   });
 
   await t.test("the centre finds them from its start page", async () => {
@@ -153,6 +154,17 @@ test("referred rows", async (t) => {
     await centre.goto("/console/referrals");
     await shows(centre, /No rows are waiting for the centre/);
     assert.equal(await count(), 3);
+  });
+
+  await t.test("an import that only referred rows is undone from one of them", async () => {
+    await preview(LIST.replace("23/07", "25/07"));
+    await press("import", "Import finished");
+    await follow(ward, "See what the centre decides");
+    await follow(ward, "Sầm Văn Ba");
+    await follow(ward, "Ask to undo the import");
+    await save(ward, { reason: "Nhầm tệp", "document.number": "QĐ-2" });
+    assert.equal(await ward.innerText("h1"), "Referred rows");
+    assert.doesNotMatch(await ward.innerText("main"), /Sầm Văn Ba/);
   });
 
   await t.test("a namesake who was registered meanwhile must be told apart", async () => {
