@@ -9,7 +9,9 @@ mod registered;
 use axum::extract::Path;
 use axum::response::Response;
 use banyan_domain::engine::Feature;
-use banyan_domain::{CommandName, DocumentKind, FIELDS, FieldInfo, FindingCode, PersonField};
+use banyan_domain::{
+    CommandName, DocumentKind, FIELDS, FieldInfo, FindingCode, PersonField, PersonId,
+};
 use banyan_wire::errors::Code;
 use banyan_wire::person::{Entry, person_data_from_wire};
 use banyan_wire::v1::{self, command::Kind};
@@ -57,8 +59,12 @@ pub(super) async fn form(page: Page, Path(id): Path<u64>, mut input: Input) -> R
     let is_review = is_ticked(REVIEWED);
     let chosen = Chosen::of(&input);
     if entries.is_empty() && chosen.is_empty() && !is_review {
-        let more = Box::pin(registered::offered(&page, &before)).await?;
-        return Ok(choose(&page, &input, &before, more, about));
+        let person = PersonId(before.person_id);
+        let fixed = page.service().uncorrectable_fields(page.actor(), person);
+        let open = items(&before).filter(|item| !fixed.contains(&item.field));
+        let mut offered = Vec::from_iter(open.map(|item| (item.name, label(&page, item))));
+        offered.extend(Box::pin(registered::offered(&page, &before, &fixed)).await?);
+        return Ok(choose(&page, &input, &before, offered, about));
     }
     let mut parents = registered::linked_parents(&opened, &entries);
     parents.retain(|_| registered::is_enabled(&page));
@@ -290,14 +296,11 @@ fn choose(
     page: &Page,
     input: &Input,
     subject: &v1::PersonVersion,
-    more: Vec<(&'static str, &'static str)>,
+    offered: Vec<(&'static str, &'static str)>,
     about: Html,
 ) -> Response {
     let review = due_review(subject).map(|key| (REVIEWED, page.t(key)));
-    let choices = review
-        .into_iter()
-        .chain(items(subject).map(|it| (it.name, label(page, it))))
-        .chain(more);
+    let choices = review.into_iter().chain(offered);
     let choices = choices.map(|(value, label)| (value.to_owned(), label.to_owned()));
     let field = Field::checks("change", "civil.which", choices.collect()).hint("civil.which_hint");
     let error = input.checked("chosen").then(|| page.t("civil.choose_one"));

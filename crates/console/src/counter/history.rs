@@ -5,6 +5,7 @@ use banyan_domain::legacy::Repair;
 use banyan_wire::v1::{self, ErrorDetail, LifeStatus, Tie};
 use maud::{Html, html};
 
+use super::jobs::Offers;
 use super::source_document::{self, Correctable};
 use super::{OFFICES, family, record, reversal};
 use crate::person::{self, ByNumber, Row, word};
@@ -16,7 +17,7 @@ pub(super) const VERSIONS_PER_PAGE: u32 = 20;
 
 pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply {
     page.require(OFFICES)?;
-    let subject = page.person(id).await?;
+    let (subject, offers) = Offers::by_key(&page, id).await?;
     let newest = input
         .get("version")
         .parse()
@@ -56,7 +57,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>, input: Input) -> Reply
                         }
                         @for it in relations.iter().filter(|it| it.version == version.version) { (corrected_relation(&page, it)) }
                         (scans.of_version(&page, version))
-                        (reversal::links(&page, &subject, version, &reversible, &documents))
+                        (reversal::links(&page, &subject, version, &reversible, &documents, &offers))
                     }
                 }
             }

@@ -292,6 +292,7 @@ pub(super) fn links(
     event: &v1::PersonVersion,
     reversible: &[v1::ReversibleEvent],
     documents: &Correctable,
+    offers: &Offers,
 ) -> Html {
     let (id, version) = (subject.person_id, event.version);
     let is_merge = subject.links.iter().any(|it| {
@@ -299,9 +300,10 @@ pub(super) fn links(
             && it.ended.is_none()
             && matches!(it.tie(), Tie::KeptRecord | Tie::ClosedRecord)
     });
-    let job = (version == 1 && !person::is_closed(subject))
+    let job = (version == 1)
         .then_some("request-void")
-        .or(is_merge.then_some("part"));
+        .or(is_merge.then_some("part"))
+        .filter(|job| offers.allows(job) || offers.referral(job).is_some());
     let job = job.map(|it| (TAKE_BACK, format!("/console/counter/{it}?person={id}")));
     let back = actions(event, reversible).find(|action| *action != REDATE);
     let why_not = back.and_then(|_| blocked(page, id, version));

@@ -22,7 +22,7 @@ pub use job::Job;
 pub(crate) use jurisdiction::Jurisdiction;
 pub use readers::offers::cards::offers_on_card;
 pub use readers::offers::obstacle::{denial_of_request, obstacle_to_reversal};
-pub use readers::offers::{Offer, links_for, offers_on, offers_to};
+pub use readers::offers::{Offer, links_for, offers_on, offers_to, uncorrectable_fields};
 
 coded! {
     /// A rule about persons who are to be linked, or registered somewhere.

@@ -86,8 +86,8 @@ pub(crate) use crate::law::state::settlement::settles;
 pub use fields::Fields;
 pub use home::is_at_home;
 use home::{addresses_lie_in, is_numbered_elsewhere, record_lies_in, stays_in, vouches};
-pub(crate) use residence::is_let_go;
 pub use residence::moves;
+pub(crate) use residence::{fields_of_home_office, is_let_go};
 
 /// What somebody wants to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

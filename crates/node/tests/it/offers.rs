@@ -147,6 +147,14 @@ fn a_record_offers_each_office_its_own_jobs() {
             "{who}, {title}: {jobs:?}"
         );
     }
+    for (who, is_home) in [(WARD, true), (HOST, false)] {
+        let items = page(&api, who, &format!("persons/{}/correct", id("tenant")));
+        assert_eq!(items.contains("permanent_residence"), is_home, "{who}");
+    }
+    for (title, is_voidable) in [("requester", true), ("kept", false)] {
+        let history = page(&api, WARD, &format!("persons/{}/history", id(title)));
+        assert_eq!(history.contains("request-void"), is_voidable, "{title}");
+    }
     // A link from elsewhere gives the reason instead of the form.
     let path = format!("counter/end-residence?person={}", id("tenant"));
     assert!(page(&api, WARD, &path).contains("document.number"));
@@ -199,6 +207,10 @@ fn a_card_file_offers_each_office_its_own_steps() {
         let steps = ["capture", "steps/withdraw", "steps/check", "steps/reject"];
         let offered = steps.map(|step| file.contains(&format!("/console/cards/1/{step}")));
         assert_eq!(offered, [true, true, false, may_reject], "{who}");
+    }
+    for step in ["delivery", "steps/deliver", "steps/return"] {
+        let (status, shown) = get(&api, 0, WARD, &format!("cards/1/{step}"));
+        assert_eq!(status, 409, "{step} opens a form: {shown}");
     }
 }
 

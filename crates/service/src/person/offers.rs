@@ -1,9 +1,11 @@
 //! The jobs that a caller may start.
 
 use banyan_domain::cards::{CardId, CardView as _};
-use banyan_domain::law::{Job, Offer, links_for, offers_on, offers_on_card, offers_to};
+use banyan_domain::law::{
+    Job, Offer, links_for, offers_on, offers_on_card, offers_to, uncorrectable_fields,
+};
 use banyan_domain::{
-    Actor, CommandName, Link, PersonId, PersonVersion, Timestamp, View as _, ViewFault,
+    Actor, CommandName, Link, PersonField, PersonId, PersonVersion, Timestamp, View as _, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::rejected_to_wire;
@@ -30,6 +32,18 @@ impl Service {
         self.read_local(|view| match (view.version(person)?, job) {
             (Some(record), Some(job)) => links_for(view, actor, &record, *job, now),
             _ => Ok(Vec::new()),
+        })
+        .unwrap_or_default()
+    }
+
+    /// The fields of a record that the caller's correction cannot change. There are none if the
+    /// state cannot be read. Not part of the stable API.
+    #[must_use]
+    pub fn uncorrectable_fields(&self, actor: &Actor, person: PersonId) -> Vec<PersonField> {
+        let now = Timestamp(self.clock.now_ms());
+        self.read_local(|view| match view.version(person)? {
+            Some(record) => uncorrectable_fields(view, actor, &record, now),
+            None => Ok(Vec::new()),
         })
         .unwrap_or_default()
     }

@@ -1,6 +1,7 @@
 //! The items of a correction that an office has registered: the street address of a household or a
 //! temporary residence, the relation to the head, and a parent whom a birth has linked.
 
+use banyan_domain::PersonField;
 use banyan_domain::engine::Feature;
 use banyan_wire::person::{Entry, Slot, set_stay_street, slot};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -139,16 +140,19 @@ async fn shown_relation(
 pub(super) async fn offered(
     page: &Page,
     subject: &v1::PersonVersion,
+    fixed: &[PersonField],
 ) -> Result<Vec<(&'static str, &'static str)>, ErrorDetail> {
     if !is_enabled(page) || subject.death.is_some() {
         return Ok(Vec::new());
     }
-    let home = subject.residence.as_ref().filter(|it| it.household_id != 0);
+    let is_home_office = !fixed.contains(&PersonField::PermanentResidence);
+    let home = subject.residence.as_ref();
+    let home = home.filter(|it| is_home_office && it.household_id != 0);
     let has_stay = subject
         .data
         .iter()
         .any(|it| it.temporary_residence.is_some());
-    let is_member = shown_relation(page, subject).await?.is_some();
+    let is_member = is_home_office && shown_relation(page, subject).await?.is_some();
     let items = [
         home.is_some_and(|it| !it.from_forms)
             .then_some((STREET, "civil.street")),

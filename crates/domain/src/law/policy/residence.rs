@@ -1,6 +1,7 @@
 //! Whom an office may register in its area, and whose home is another office's to change.
 
 use super::is_at_home;
+use crate::PersonField;
 use crate::person::record::{PersonData, TemporaryStay};
 use crate::person::version::PersonVersion;
 use crate::units::UnitsOn;
@@ -38,8 +39,30 @@ pub(crate) fn is_let_go(
         || homeless && (with_parent || ended || from_nowhere)
 }
 
-/// Whether a registrar's correction would open the record to other offices, or close it to them, although the home is not his: where somebody lives is registered, and
-/// where a birth was registered is corrected there.
+/// The fields that a registrar cannot correct, because they decide which offices may open the
+/// record. They belong to the home office, and the place of birth also to the office there.
+pub(crate) fn fields_of_home_office(
+    units: UnitsOn<'_>,
+    data: &PersonData,
+    area: AreaCode,
+    day: CalendarDate,
+) -> Vec<PersonField> {
+    if is_at_home(units, data, area, day) {
+        return Vec::new();
+    }
+    let mut fields = vec![
+        PersonField::PermanentResidence,
+        PersonField::CurrentResidence,
+        PersonField::TemporaryResidence,
+        PersonField::TemporaryAbsence,
+    ];
+    if !units.lies_in(&data.birth_registration_place, area) {
+        fields.push(PersonField::BirthRegistrationPlace);
+    }
+    fields
+}
+
+/// Whether a registrar's correction changes one of the fields that belong to the home office.
 #[must_use]
 pub fn moves(
     units: UnitsOn<'_>,
@@ -48,11 +71,9 @@ pub fn moves(
     area: AreaCode,
     day: CalendarDate,
 ) -> bool {
-    let birth = &before.birth_registration_place;
-    let lives = before.permanent_residence != after.permanent_residence
-        || before.current_residence != after.current_residence
-        || before.temporary_residence != after.temporary_residence
-        || before.temporary_absence != after.temporary_absence;
-    let born = *birth != after.birth_registration_place && !units.lies_in(birth, area);
-    (lives || born) && !is_at_home(units, before, area, day)
+    let mut restored = after.clone();
+    for field in fields_of_home_office(units, before, area, day) {
+        restored.copy_field(field, before);
+    }
+    restored != *after
 }

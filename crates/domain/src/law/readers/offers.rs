@@ -11,13 +11,13 @@ mod trial;
 use crate::engine::rules::reads::Reads;
 use crate::engine::rules::work::Work;
 use crate::law::Job;
-use crate::law::policy::Denial;
+use crate::law::policy::{Denial, fields_of_home_office};
 use crate::person::read_for_office;
 use crate::registers::rules::officer::is_own_affair;
 use crate::sharing::directory::DirectoryRule;
 use crate::{
     Actor, AllotPin, AreaCode, CalendarDate, Command, CommandHead, DocumentKind, Envelope,
-    Features, Fingerprint, LegalBasis, Link, PersonVersion, Position, Rejection, Role,
+    Features, Fingerprint, LegalBasis, Link, PersonField, PersonVersion, Position, Rejection, Role,
     SourceDocument, Submitters, Timestamp, View, ViewFault,
 };
 
@@ -98,6 +98,27 @@ pub fn links_for(
             }
         }
         Ok(links)
+    })
+}
+
+/// The fields of a record that the actor cannot correct, although they may correct others.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn uncorrectable_fields(
+    view: &dyn View,
+    actor: &Actor,
+    stored: &PersonVersion,
+    now: Timestamp,
+) -> Result<Vec<PersonField>, ViewFault> {
+    with_case(view, actor, stored, now, |case| {
+        let (units, today) = (case.work.units, case.work.today());
+        Ok(match actor.role.area() {
+            Some(area) if !case.may_settle()? => {
+                fields_of_home_office(units, &stored.data, area, today)
+            }
+            _ => Vec::new(),
+        })
     })
 }
 

@@ -155,7 +155,7 @@ impl Case<'_> {
         })
     }
 
-    fn may_settle(&self) -> Result<bool, ViewFault> {
+    pub(super) fn may_settle(&self) -> Result<bool, ViewFault> {
         let (work, area) = (self.work, self.work.envelope.actor.role.area());
         area.map_or(Ok(false), |area| {
             may_settle(work.view, work.units, self.stored, area)
