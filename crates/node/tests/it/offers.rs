@@ -151,10 +151,13 @@ fn a_record_offers_each_office_its_own_jobs() {
         let items = page(&api, who, &format!("persons/{}/correct", id("tenant")));
         assert_eq!(items.contains("permanent_residence"), is_home, "{who}");
     }
-    for (title, is_voidable) in [("requester", true), ("kept", false)] {
-        let history = page(&api, WARD, &format!("persons/{}/history", id(title)));
-        assert_eq!(history.contains("request-void"), is_voidable, "{title}");
-    }
+    let voidable = ["officer", "misnumbered", "requester", "kept"].map(|title| {
+        let history = page(&api, CENTRE, &format!("persons/{}/history", id(title)));
+        let is_offered = allowed(&api, CENTRE, id(title)).contains("request-void");
+        assert_eq!(history.contains("request-void"), is_offered, "{title}");
+        is_offered
+    });
+    assert!(voidable.contains(&true) && voidable.contains(&false));
     // A link from elsewhere gives the reason instead of the form.
     let path = format!("counter/end-residence?person={}", id("tenant"));
     assert!(page(&api, WARD, &path).contains("document.number"));
