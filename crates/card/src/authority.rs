@@ -52,6 +52,27 @@ pub enum AuthorityError {
     Organisation,
     #[error("the token already has a {0} key with this label")]
     OtherAlgorithm(String),
+    #[error("the new key {key:?} has no certificate and cannot be removed ({removal}); delete it")]
+    KeyLeft {
+        /// Its path, or its label in the token.
+        key: String,
+        removal: String,
+        source: Box<Self>,
+    },
+}
+
+impl AuthorityError {
+    /// Adds the failure, if any, to remove the key that was generated before this error.
+    pub(crate) fn after_removing(self, key: &str, removal: Result<(), impl ToString>) -> Self {
+        match removal {
+            Ok(()) => self,
+            Err(error) => Self::KeyLeft {
+                key: key.into(),
+                removal: error.to_string(),
+                source: Box::new(self),
+            },
+        }
+    }
 }
 
 /// Creates `csca.pem` and `csca.key` in `dir`. Fails if either exists.
@@ -228,9 +249,31 @@ fn save(
     if let Some(key) = key {
         create(key_path, &key.serialize_pem()).map_err(failed)?;
     }
-    let result = create(certificate_path, certificate);
-    if result.is_err() && key.is_some() && !certificate_path.exists() {
-        let _ = fs::remove_file(key_path);
+    match create(certificate_path, certificate).map_err(failed) {
+        Err(error) if key.is_some() && !certificate_path.exists() => {
+            Err(error.after_removing(&key_path.to_string_lossy(), fs::remove_file(key_path)))
+        }
+        result => result,
     }
-    result.map_err(failed)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::error::Error as _;
+
+    use super::*;
+
+    #[test]
+    fn a_key_that_stays_behind_is_reported_with_the_first_error() {
+        let after = |removal| AuthorityError::Name.after_removing("ds.key", removal);
+        assert!(matches!(after(Ok(())), AuthorityError::Name));
+        let error = after(Err("read-only"));
+        let text = error.to_string();
+        assert!(
+            text.contains("ds.key") && text.contains("read-only"),
+            "{text}"
+        );
+        let cause = error.source().unwrap().to_string();
+        assert_eq!(cause, AuthorityError::Name.to_string());
+    }
 }

@@ -3,6 +3,8 @@
 //! [`produce`] builds a [`Package`] and [`verify`] checks one on disk. All calls block. This crate
 //! does not know a card's status in the registry. `docs/reference/card-format.md` describes the files.
 
+#![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
+
 pub mod authority;
 mod certificate;
 mod chip;
@@ -35,7 +37,7 @@ pub use garbling::{has_garbled_letters, is_garbled_qr, may_have_lost_letters};
 pub use package::{Package, WriteError};
 pub use printer::PrinterKey;
 pub use produce::{ProduceError, ProduceOptions, check_printable, produce};
-pub use signer::{Signer, SignerError, identify_signer};
+pub use signer::{Signer, SignerError, SignerIdentity, identify_signer};
 pub use token::Pkcs11;
 pub use trust::{Trust, TrustError};
 pub use verify::{Verified, VerifyError, verify};

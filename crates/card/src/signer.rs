@@ -48,6 +48,8 @@ pub enum SignerError {
         label: String,
         found: usize,
     },
+    #[error("the system's random number generator failed")]
+    Random,
     #[error("the token already has a key labelled {0:?}")]
     KeyExists(String),
     /// Do not retry automatically: tokens lock after a few wrong PINs.
@@ -171,6 +173,11 @@ impl Signer {
         short_id(&self.certificate)
     }
 
+    /// Returns an id like [`Self::id`], but of the public key: all its certificates share it.
+    pub fn key_id(&self) -> String {
+        key_id(&self.certificate())
+    }
+
     /// Returns whether a development CSCA issued this signer.
     pub fn is_specimen(&self) -> bool {
         crate::authority::is_development(self.certificate().issuer())
@@ -225,25 +232,46 @@ impl fmt::Debug for Signer {
     }
 }
 
-/// Returns the id of a signer's certificate, and whether the CSCA's lists revoke it. It needs no
-/// key, and the certificate may have expired.
+/// What a signer's certificate says without its key.
+#[derive(Debug)]
+pub struct SignerIdentity {
+    /// See [`Signer::id`].
+    pub id: String,
+    /// See [`Signer::key_id`].
+    pub key_id: String,
+    /// Whether the CSCA's lists revoke the certificate.
+    pub is_listed: bool,
+}
+
+/// Reads a signer's certificate, which may have expired.
 pub fn identify_signer(
     path: &Path,
     csca: Option<&Path>,
     crls: &[PathBuf],
-) -> Result<(String, bool), SignerError> {
+) -> Result<SignerIdentity, SignerError> {
     let trust = csca.map(|it| Trust::from_files(it, crls)).transpose()?;
     let expected = "a document signer certificate in PEM format";
-    let (id, checked) = read_pem(path, expected, |pem| {
+    let (id, key_id, checked) = read_pem(path, expected, |pem| {
         let parsed = pem.parse_x509().ok().filter(is_document_signer)?;
         let checked = trust.as_ref().map(|it| it.check_revocation(&parsed));
-        Some((short_id(parsed.as_raw()), checked))
+        Some((short_id(parsed.as_raw()), key_id(&parsed), checked))
     })?;
-    match checked {
-        Some(Err(TrustError::Revoked)) => Ok((id, true)),
-        Some(Err(error)) => Err(error.into()),
-        _ => Ok((id, false)),
-    }
+    let is_listed = match checked {
+        Some(Err(TrustError::Revoked)) => true,
+        Some(Err(error)) => return Err(error.into()),
+        _ => false,
+    };
+    Ok(SignerIdentity {
+        id,
+        key_id,
+        is_listed,
+    })
+}
+
+/// Omits the algorithm, because certificates of one key may name its curve or spell it out. The
+/// registry stores these ids, so this must never change.
+fn key_id(certificate: &X509Certificate<'_>) -> String {
+    short_id(&certificate.public_key().subject_public_key.data)
 }
 
 /// Returns the first PEM block of a file that `parse` accepts.

@@ -13,6 +13,7 @@ use cryptoki::object::{Attribute, AttributeType, ObjectClass, ObjectHandle};
 use cryptoki::session::Session;
 
 use crate::SignerError;
+use crate::authority::AuthorityError;
 use crate::crypto::{
     CURVES, Curve, Hash, Method, PublicKey, Scheme, Unsupported, balanced, der_signature, random,
 };
@@ -41,18 +42,18 @@ pub struct Pkcs11 {
 impl Pkcs11 {
     /// Generates a non-extractable key and passes its public key to `certify`. The key is
     /// destroyed if that fails, so that the call can be repeated.
-    pub(crate) fn generate<E: From<SignerError>>(
+    pub(crate) fn generate(
         &self,
         algorithm: &str,
-        certify: impl FnOnce(&PublicKey) -> Result<(), E>,
-    ) -> Result<(), E> {
+        certify: impl FnOnce(&PublicKey) -> Result<(), AuthorityError>,
+    ) -> Result<(), AuthorityError> {
         let session = &self.login(true)?.session;
         if !self.find_keys(session)?.is_empty() {
             return Err(SignerError::KeyExists(self.key_label.clone()).into());
         }
         let (mechanism, mut public) = generation(algorithm).map_err(SignerError::from)?;
         // Other tools pair the two objects by this ID.
-        let id = Attribute::Id(random::<16>().map(Vec::from).unwrap_or_default());
+        let id = Attribute::Id(random::<16>().ok_or(SignerError::Random)?.into());
         public.extend([
             self.label(),
             id.clone(),
@@ -73,14 +74,13 @@ impl Pkcs11 {
         let (public, private) = session
             .generate_key_pair(&mechanism, &public, &private)
             .map_err(SignerError::Token)?;
-        let result = read_public(session, public)
-            .map_err(E::from)
-            .and_then(|key| certify(&key));
-        if result.is_err() {
-            let _ = session.destroy_object(private);
-            let _ = session.destroy_object(public);
-        }
-        result
+        read_public(session, public)
+            .map_err(AuthorityError::from)
+            .and_then(|key| certify(&key))
+            .map_err(|error| {
+                let [private, public] = [private, public].map(|it| session.destroy_object(it));
+                error.after_removing(&self.key_label, private.and(public))
+            })
     }
 
     /// Returns the public key with the same label, or `None` if the private key does not exist.
@@ -121,7 +121,10 @@ impl Pkcs11 {
             return Ok(());
         }
         let module = context::Pkcs11::new(&self.module)?;
-        // This fails if the last restart could not initialise the module.
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "it fails if the module is not initialised, which the next call repairs"
+        )]
         let _ = module.clone().finalize();
         module.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK))
     }
@@ -183,7 +186,10 @@ impl TokenKey {
             return Err(SignerError::WrongPin);
         }
         if connection.token_failed {
-            // The login reports a module that still fails.
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "the login that follows reports a module that still fails"
+            )]
             let _ = self.location.restart_module();
         }
         let opened = self.connect();

@@ -9,6 +9,7 @@ use x509_parser::prelude::{
     CertificateRevocationList, FromDer, KeyUsage, Pem, X509Certificate, X509Name,
 };
 
+use crate::authority::is_development;
 use crate::certificate::{check_validity, is_document_signer};
 use crate::crypto::{PublicKey, Scheme, Unsupported};
 use crate::package::read_bounded;
@@ -50,7 +51,8 @@ pub struct Trust {
 /// A revocation list whose signature has been verified.
 #[derive(Debug, Clone)]
 struct Crl {
-    issuer: Vec<u8>,
+    /// The present and former names of the CSCA that signed it.
+    issuers: BTreeSet<Vec<u8>>,
     next_update: Option<OffsetDateTime>,
     serials: BTreeSet<Vec<u8>>,
 }
@@ -59,7 +61,8 @@ impl Trust {
     /// Takes one or more PEM certificates, and files of revocation lists in PEM or DER format. If
     /// there is any list, each signer needs a current one from its CSCA.
     pub fn new(csca_pem: &[u8], crls: &[PathBuf]) -> Result<Self, TrustError> {
-        // Other blocks, such as a key, may follow the certificates.
+        // Other blocks, such as a key, may follow the certificates. Skipping a damaged one only
+        // withholds trust: its signers and its lists are then refused.
         let cscas: Vec<_> = Pem::iter_from_buffer(csca_pem)
             .map_while(Result::ok)
             .filter(|pem| pem.parse_x509().is_ok())
@@ -122,7 +125,7 @@ impl Trust {
     /// Lists are matched by name, because a CSCA's newest key signs the list for all its keys.
     pub(crate) fn check_revocation(&self, signer: &X509Certificate<'_>) -> Result<(), TrustError> {
         let issuer = signer.issuer().as_raw();
-        let lists = || self.crls.iter().filter(|crl| crl.issuer == issuer);
+        let lists = || self.crls.iter().filter(|crl| crl.issuers.contains(issuer));
         if lists().any(|crl| crl.serials.contains(significant(signer.raw_serial()))) {
             return Err(TrustError::Revoked);
         }
@@ -142,11 +145,16 @@ impl Trust {
         let (signed, (_, crl)) = Signed::parse(der)
             .zip(CertificateRevocationList::from_der(der).ok())
             .ok_or_else(|| refuse("is not a CRL in PEM or DER format"))?;
-        let issuers = self.issuers(crl.issuer(), KeyUsage::crl_sign);
-        let results: Vec<_> = issuers.map(|csca| signed.is_by(&csca)).collect();
-        if !results.iter().any(|result| matches!(result, Ok(true))) {
-            let cause = results.into_iter().find_map(Result::err);
-            return Err(cause.map_or_else(
+        let (mut issuers, mut unsupported) = (BTreeSet::new(), None);
+        for csca in self.issuers(crl.issuer(), KeyUsage::crl_sign) {
+            match signed.is_by(&csca) {
+                Ok(true) => issuers.extend(self.names_of(&csca)),
+                Ok(false) => {}
+                Err(cause) => unsupported = unsupported.or(Some(cause)),
+            }
+        }
+        if issuers.is_empty() {
+            return Err(unsupported.map_or_else(
                 || refuse("is not signed by a trusted CSCA"),
                 TrustError::Unsupported,
             ));
@@ -157,7 +165,7 @@ impl Trust {
             ));
         }
         Ok(Crl {
-            issuer: crl.issuer().as_raw().to_vec(),
+            issuers,
             next_update: crl.next_update().map(|time| time.to_datetime()),
             serials: crl
                 .iter_revoked_certificates()
@@ -166,13 +174,31 @@ impl Trust {
         })
     }
 
+    /// A CSCA's name and its former names. A state has one CSCA, which may change its name (ICAO
+    /// 9303 part 12), so a former name is one of the same country that has no later certificate.
+    fn names_of(&self, csca: &X509Certificate<'_>) -> BTreeSet<Vec<u8>> {
+        let name = |it: &X509Certificate<'_>| it.subject().as_raw().to_vec();
+        let own = country(csca.subject());
+        let (later, earlier): (Vec<_>, Vec<_>) = self
+            .certificates()
+            .filter(|it| it.is_ca() && own.is_some() && country(it.subject()) == own)
+            .partition(|it| it.validity().not_before > csca.validity().not_before);
+        let former = earlier
+            .iter()
+            .filter(|it| later.iter().all(|newer| name(newer) != name(it)));
+        former.map(name).chain([name(csca)]).collect()
+    }
+
+    fn certificates(&self) -> impl Iterator<Item = X509Certificate<'_>> {
+        self.cscas.iter().filter_map(|pem| pem.parse_x509().ok())
+    }
+
     fn issuers(
         &self,
         name: &X509Name<'_>,
         allows: fn(&KeyUsage) -> bool,
     ) -> impl Iterator<Item = X509Certificate<'_>> {
-        let all = self.cscas.iter().filter_map(|pem| pem.parse_x509().ok());
-        all.filter(move |csca| {
+        self.certificates().filter(move |csca| {
             csca.is_ca()
                 && csca.subject().as_raw() == name.as_raw()
                 && csca
@@ -180,6 +206,12 @@ impl Trust {
                     .is_ok_and(|usage| usage.is_none_or(|usage| allows(usage.value)))
         })
     }
+}
+
+/// The state that a CSCA belongs to. A development CSCA belongs to none.
+fn country(name: &X509Name<'_>) -> Option<Vec<u8>> {
+    let code = name.iter_country().next()?;
+    (!is_development(name)).then(|| code.as_slice().to_ascii_uppercase())
 }
 
 /// The outer structure of a certificate or a revocation list.

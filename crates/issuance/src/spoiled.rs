@@ -85,8 +85,8 @@ fn abandoned(card: &v1::Card) -> Vec<u64> {
     used.filter(|serial| *serial != card.serial).collect()
 }
 
-/// A new PIN spoils a package that bears the old one, which still leads to the same file. After a
-/// failed look-up, the package waits for the next sweep.
+/// A new PIN spoils a package that bears the old one, which still leads to the same file. A failed
+/// look-up is reported, and the next sweep repeats it.
 async fn remove_under_former_pins(
     client: &Client,
     card: &v1::Card,
@@ -103,16 +103,20 @@ async fn remove_under_former_pins(
             purpose: PURPOSE.to_owned(),
             ..Default::default()
         };
-        let found = client.get_cards(None, request).await;
-        if found.is_ok_and(|it| it.answer.cards.iter().any(|file| file.card == card.card)) {
-            remove(
-                &v1::Card {
+        match client.get_cards(None, request).await {
+            Ok(found) if found.answer.cards.iter().any(|file| file.card == card.card) => {
+                let former = v1::Card {
                     pin,
                     ..card.clone()
-                },
-                spool,
-                report,
-            );
+                };
+                remove(&former, spool, report);
+            }
+            // The package is another person's, and so from another registry.
+            Ok(_) => {}
+            Err(error) => report.fail(
+                card.card,
+                format!("cannot check spoiled package {serial}: {error}"),
+            ),
         }
     }
 }

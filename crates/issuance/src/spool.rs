@@ -68,7 +68,8 @@ impl Spool {
         Ok(serials)
     }
 
-    /// The PIN in a published package, if it can be read.
+    /// The PIN in a published package, if it can be read. [`Self::withdraw`] reads the same file
+    /// first, and reports why it cannot.
     pub(crate) fn pin(&self, serial: u64) -> Option<String> {
         let qr = fs::read_to_string(self.out.join(serial.to_string()).join("qr.txt")).ok()?;
         qr.split_once('|').map(|(pin, _)| pin.to_owned())

@@ -21,6 +21,7 @@ use tokio::task::JoinSet;
 
 use crate::job::{Job, PURPOSE, full, read_card};
 use crate::requests::{self, CARD_FILE};
+use crate::revocation::{Standing, is_signer_revoked, try_leases};
 use crate::spoiled::{self, Sweeper};
 use crate::spool::Spool;
 
@@ -240,21 +241,21 @@ impl Worker {
             ..step(&job.card, CardStep::Lease, 0)
         };
         let steps: Vec<_> = jobs.iter().map(lease).collect();
+        let revoked = || WorkerError::Signer(ProduceError::Signer(TrustError::Revoked.into()));
+        // A lease names only the certificate, and the key may be revoked under another one.
+        let (office, key) = (&self.options.office, self.signer.key_id());
+        if signer.is_some()
+            && try_leases(&self.client, office, &steps, &key).await? == Standing::Revoked
+        {
+            return Err(revoked());
+        }
         let mut leased = Vec::new();
         for (job, outcome) in jobs.into_iter().zip(self.submit(&steps).await?) {
             match outcome {
                 Ok(outcome) => leased.push((job, outcome.serial)),
                 // Another worker was first, or the person's record changed.
                 Err(rejected) if rejected.code == Code::VersionConflict.label() => {}
-                Err(rejected)
-                    if rejected
-                        .causes
-                        .iter()
-                        .any(|it| it.reason == "card.signer_revoked") =>
-                {
-                    let error = ProduceError::Signer(TrustError::Revoked.into());
-                    return Err(WorkerError::Signer(error));
-                }
+                Err(rejected) if is_signer_revoked(&rejected) => return Err(revoked()),
                 Err(rejected) => report.fail(job.card.card, rejected.message),
             }
         }

@@ -124,6 +124,73 @@ fn certificate_must_cover_the_card_unless_it_is_a_specimen() {
     }
 }
 
+/// A list that revokes one serial, and is due in `year`.
+fn list(csca: &Csca, serial: u64, year: i32) -> rcgen::CertificateRevocationList {
+    let params = rcgen::CertificateRevocationListParams {
+        this_update: rcgen::date_time_ymd(2020, 1, 1),
+        next_update: rcgen::date_time_ymd(year, 1, 1),
+        crl_number: 1.into(),
+        issuing_distribution_point: None,
+        revoked_certs: vec![rcgen::RevokedCertParams {
+            serial_number: serial.into(),
+            revocation_time: rcgen::date_time_ymd(2998, 1, 1),
+            reason_code: None,
+            invalidity_date: None,
+        }],
+        key_identifier_method: rcgen::KeyIdMethod::Sha256,
+    };
+    params.signed_by(csca).unwrap()
+}
+
+#[test]
+fn a_list_covers_the_former_names_of_its_csca_and_no_others() {
+    let mut f = Fixture::new();
+    let mut cscas = Vec::<u8>::new();
+    let mut chain = |country: &str, organisation: &str, year| {
+        let mut params = rcgen::CertificateParams::default();
+        let name = &mut params.distinguished_name;
+        name.push(rcgen::DnType::CountryName, country);
+        name.push(rcgen::DnType::OrganizationName, organisation);
+        params.not_before = rcgen::date_time_ymd(year, 1, 1);
+        params.serial_number = Some(200.into());
+        let csca = write_chain(&f, "csca.pem", params);
+        cscas.extend(f.read("csca.pem"));
+        csca
+    };
+    let renamed = chain("VN", "New", 2020);
+    let strangers = [
+        chain("VN", "Oldest", 2000),
+        // It follows the signer's first CSCA key, but precedes the second.
+        chain("VN", "Concurrent", 2012),
+        chain("LA", "New", 2020),
+        chain("VN", "Banyan development", 2020),
+    ];
+    chain("VN", "Old", 2015);
+    let own = chain("VN", "Old", 2010);
+    f.write("csca.pem", &cscas);
+    f.signer = open(&f).unwrap();
+    f.issue("card", &person());
+    let mut check = |lists: &[rcgen::CertificateRevocationList], expected: &str| {
+        let crls = [f.path("crl")];
+        f.write(
+            "crl",
+            String::from_iter(lists.iter().map(|it| it.pem().unwrap())),
+        );
+        let csca = f.path("csca.pem");
+        let verified = verify(f.path("card"), &Trust::new(&cscas, &crls).unwrap());
+        let results = format!("{:?}", (verified, f.signer.require_trust(&csca, &crls)));
+        assert_eq!(results.matches(expected).count(), 2, "{results}");
+        let found = identify_signer(&f.path("ds.pem"), Some(&csca), &crls);
+        assert_eq!(found.is_ok_and(|it| it.is_listed), expected == "Revoked");
+    };
+    check(&[list(&renamed, 7, 2999)], "Ok(");
+    check(&[list(&own, 7, 2021), list(&renamed, 7, 2999)], "Ok(");
+    check(&[list(&own, 7, 2999), list(&renamed, 200, 2999)], "Revoked");
+    for stranger in &strangers {
+        check(&[list(stranger, 200, 2999)], "NoCrl");
+    }
+}
+
 #[test]
 fn revocation_needs_a_current_list_from_the_signers_csca() {
     let mut f = Fixture::new();
@@ -133,22 +200,6 @@ fn revocation_needs_a_current_list_from_the_signers_csca() {
     params.serial_number = Some(200.into());
     let impostor = write_chain(&f, "csca.pem", params.clone());
     let csca = write_chain(&f, "csca.pem", params);
-    let list = |csca: &Csca, serial: u64, year| {
-        let params = rcgen::CertificateRevocationListParams {
-            this_update: rcgen::date_time_ymd(2020, 1, 1),
-            next_update: rcgen::date_time_ymd(year, 1, 1),
-            crl_number: 1.into(),
-            issuing_distribution_point: None,
-            revoked_certs: vec![rcgen::RevokedCertParams {
-                serial_number: serial.into(),
-                revocation_time: rcgen::date_time_ymd(2998, 1, 1),
-                reason_code: None,
-                invalidity_date: None,
-            }],
-            key_identifier_method: rcgen::KeyIdMethod::Sha256,
-        };
-        params.signed_by(csca).unwrap()
-    };
     let (clean, crls) = (list(&csca, 7, 2999).pem().unwrap(), [f.path("crl")]);
     let both = clean.clone() + &list(&csca, 200, 2999).pem().unwrap();
     f.write("crl", clean);

@@ -8,7 +8,7 @@ use banyan_card::{
 };
 use banyan_domain::Office;
 use banyan_domain::cards::LEASE_SECONDS_MAX;
-use banyan_issuance::{Options, Report, Worker, WorkerError};
+use banyan_issuance::{Options, Report, Standing, Worker, WorkerError, signer_standing};
 use clap::{Args, value_parser};
 
 use super::signers::{PinGuard, Token, is_specimen_cluster, signer_failure};
@@ -128,7 +128,18 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
             ),
         );
     }
+    let session = Session::open(global, Usual::Nobody)?;
     if arguments.dry_run {
+        match signer_standing(&session.client, &signer, arguments.office.as_str()).await? {
+            Standing::Clear => {}
+            Standing::Revoked => {
+                return Err(signer_failure(&TrustError::Revoked.into(), Exit::Usage));
+            }
+            Standing::Unknown => note(
+                "No approved file can be leased now, so a revocation in the registry could not be \
+                 ruled out. The worker checks before each lease.",
+            ),
+        }
         global.output().answer(&Report::default(), || {
             format!("Signer {} can sign. No file was leased.", signer.id())
         });
@@ -141,7 +152,6 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
         batch: arguments.batch,
         lease_seconds: arguments.lease,
     };
-    let session = Session::open(global, Usual::Nobody)?;
     let mut worker = Worker::open(session.client, signer, options)
         .map_err(failure)?
         .with_card_options(card_options);

@@ -122,14 +122,7 @@ async fn a_card_is_issued_verified_held_and_lost() {
     );
     step(stranger, &format!("get {FRESH}"), 7);
     step(OFFICE, "release --document QD-2", 0);
-    run(
-        &desk,
-        CENTRE,
-        "revoke-signer keys/next.pem --document QD-3",
-        0,
-    );
-    let signed = read(&desk, OFFICE, "list --signer keys/next.pem", 0);
-    assert_eq!(signed["cards"][0]["signer_revoked"], true);
+    revoke_signer_of_one_card(&desk);
     assert_eq!(verify("out/102", 3)["status"]["validity"], "not_valid");
     step(OFFICE, "report-lost", 0);
     assert_eq!(verify("out/102", 3)["status"]["validity"], "lost");
@@ -229,10 +222,54 @@ async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
         read(&desk, CENTRE, "status --serial 202", 0)["specimen"],
         Value::Null
     );
+    assert!(office.enrol(&resident(&desk, 3)).await.unwrap());
+    refuse_a_revoked_key(&desk);
     finish(cluster, desk).await;
 }
 
-/// Writes `csca.pem`, and `real.pem` with its key.
+fn revoke_signer_of_one_card(desk: &Desk) {
+    let revoke = |signers: &str, exit| {
+        let line = format!("revoke-signer {signers} --document QD-3");
+        run(desk, CENTRE, &line, exit)
+    };
+    let signed = || read(desk, OFFICE, "list --signer keys/next.pem", 0)["cards"][0].clone();
+    let dry_run = "produce --signer keys/next.pem --out out --dry-run";
+    let id = signed()["signer"].as_str().unwrap().to_owned();
+    let refusal = revoke(&format!("{id} 00000000000000ab"), 2).out;
+    assert!(refusal.contains("signer 00000000000000ab"), "{refusal}");
+    let notes = run(desk, CENTRE, dry_run, 0).err;
+    assert!(notes.contains("could not be ruled out"), "{notes}");
+
+    let notes = revoke(&id, 0).err;
+    assert!(notes.contains("invalidates 1 card."), "{notes}");
+    assert_eq!(signed()["signer_revoked"], true);
+    let refusal = run(desk, CENTRE, dry_run, 2).out;
+    assert!(refusal.contains("has been revoked"), "{refusal}");
+    let notes = revoke("keys/next.pem", 0).err;
+    assert!(notes.contains("already invalid"), "{notes}");
+}
+
+/// Needs an approved file. `renewed.pem` has signed no card.
+fn refuse_a_revoked_key(desk: &Desk) {
+    let produce = |signer: &str, flag: &str, exit| {
+        let flags = "--out real --csca csca.pem --printer keys/printer.pem";
+        let line = format!("produce --signer {signer}.pem {flags} {flag}");
+        run(desk, CENTRE, &line, exit)
+    };
+    let notes = produce("renewed", "--dry-run", 0).err;
+    assert!(!notes.contains("ruled out"), "{notes}");
+    run(desk, CENTRE, "revoke-signer renewed.pem --document QD-1", 0);
+    for signer in ["renewed", "real"] {
+        for (flag, exit) in [("--dry-run", 2), ("", 5)] {
+            let refusal = produce(signer, flag, exit).out;
+            assert!(refusal.contains("has been revoked"), "{refusal}");
+        }
+    }
+    let waiting = read(desk, CENTRE, "list --state approved", 0);
+    assert_eq!(waiting["cards"][0]["card"], 3);
+}
+
+/// Writes `csca.pem`, and the signers `real.pem` and `renewed.pem` with the same key.
 fn write_real_signer(desk: &Desk) {
     let write = |name: &str, pem: String| fs::write(desk.folder.join(name), pem).unwrap();
     let mut root = rcgen::CertificateParams::default();
@@ -247,8 +284,12 @@ fn write_real_signer(desk: &Desk) {
         .push(rcgen::DnType::CommonName, "signer");
     params.key_usages = vec![rcgen::KeyUsagePurpose::DigitalSignature];
     write("csca.pem", csca.pem());
-    write("real.pem", params.signed_by(&key, &csca).unwrap().pem());
-    write("real.key", key.serialize_pem());
+    for (name, serial) in [("real", 1_u64), ("renewed", 2)] {
+        params.serial_number = Some(serial.into());
+        let certificate = params.signed_by(&key, &csca).unwrap();
+        write(&format!("{name}.pem"), certificate.pem());
+        write(&format!("{name}.key"), key.serialize_pem());
+    }
 }
 
 fn revoke_listed_signers(desk: &Desk) {
@@ -292,6 +333,7 @@ fn revoke_listed_signers(desk: &Desk) {
     revoke("listed.pem --csca keys/csca.pem", 2);
     let notes = revoke("kept.pem listed.pem --csca csca.pem", 0).err;
     assert!(notes.contains(&listed) && !notes.contains(&kept), "{notes}");
+    assert!(notes.contains("Skipped \"kept.pem\""), "{notes}");
     assert!(notes.contains("no signer are not covered"), "{notes}");
 }
 

@@ -130,7 +130,11 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
     {
         shell(&desk, &format!("{CENTRE} {step} --reason test {pin}"));
     }
-    decide("card revoke-signer 00000000000000ab");
+    shell(&desk, &format!("{CENTRE} new-signer spare --dir keys"));
+    decide("card revoke-signer keys/spare.pem");
+    let spare = banyan_card::identify_signer(&desk.folder.join("keys/spare.pem"), None, &[]);
+    let mut revoked = spare.map(|it| [it.id, it.key_id]).unwrap();
+    revoked.sort();
     archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
@@ -145,7 +149,8 @@ async fn a_restore_reuses_no_number_keeps_restrictions_and_resumes_archiving() {
         "card file 2: held",
         "card file 1: lost",
         "card file 3: revoked",
-        "card signer 00000000000000ab: revoked",
+        &format!("card signer {}: revoked", revoked[0]),
+        &format!("card signer {}: revoked", revoked[1]),
     ];
     assert_eq!(state["carried_forward"], serde_json::json!(carried));
     assert_eq!(state["discarded"]["RegisterBirth"], 1);
