@@ -99,6 +99,10 @@ impl Directory {
             }
             Ok(())
         };
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "the files hold no object, and readers may lack the right"
+        )]
         let _ = self.run(remove).await;
     }
 
@@ -150,6 +154,10 @@ fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
             Ok(()) => {
                 // A service may be forbidden to set the group id bit, and some mounts have no modes.
                 if share_like(&parent, &directory, 0o2770).is_err() {
+                    #[expect(
+                        clippy::let_underscore_must_use,
+                        reason = "the probes find a store that others cannot read"
+                    )]
                     let _ = share_like(&parent, &directory, 0o770);
                 }
             }
@@ -166,7 +174,10 @@ fn create_directories(root: &Path, relative: &Path) -> io::Result<()> {
 /// umask. Nodes with different user ids can then share a directory through a group.
 fn share_like(parent: &Path, entry: &Path, mask: u32) -> io::Result<()> {
     let parent = parent.metadata()?;
-    // This fails for a user who is not in the group, which then is not how nodes share the directory.
+    #[expect(
+        clippy::let_underscore_must_use,
+        reason = "a user outside the group does not share through it"
+    )]
     let _ = std::os::unix::fs::chown(entry, None, Some(parent.gid()));
     fs::set_permissions(
         entry,
@@ -185,6 +196,10 @@ fn write(root: &Path, name: &Path, object: &[u8]) -> io::Result<()> {
     let mut staged = tempfile::Builder::new()
         .suffix(STAGED)
         .tempfile_in(&parent)?;
+    #[expect(
+        clippy::let_underscore_must_use,
+        reason = "some mounts have no modes; see above"
+    )]
     let _ = share_like(&parent, staged.path(), 0o660);
     staged.as_file_mut().write_all(object)?;
     durable::publish(staged, &root.join(name))?;

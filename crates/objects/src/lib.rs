@@ -4,6 +4,7 @@
 //! ciphertext. Objects are held in memory whole, so callers split large data into chunks.
 
 #![deny(missing_docs)]
+#![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
 
 mod config;
 mod directory;

@@ -155,7 +155,7 @@ impl Objects {
     }
 
     /// Lists the objects at any depth below a directory-like prefix, which may be empty or end in
-    /// `/`. Each site must finish within one request timeout. Fails if no site answers.
+    /// `/`. The timeout applies to each page. Fails if no site answers.
     pub async fn list(&self, prefix: &str) -> Result<Listing, Error> {
         let prefix = match prefix {
             "" => Path::default(),
@@ -190,15 +190,17 @@ impl Objects {
             .collect())
     }
 
-    /// Deletes the object, if present, at every reachable site. A site that fails keeps its copy,
-    /// which appears in later listings. Returns an error only if every site fails.
-    pub async fn delete(&self, name: &str) -> Result<(), Error> {
+    /// Deletes the object, if present, and returns the sites that failed and may keep a copy.
+    /// Returns an error if every site fails.
+    pub async fn delete(&self, name: &str) -> Result<Vec<String>, Error> {
         let path = parse_name(name)?;
         let replies = gather(&self.sites, self.sites.len(), |site| site.delete(&path)).await;
         if replies.unreachable_count() == self.sites.len() {
             return Err(replies.unavailable());
         }
-        Ok(())
+        let mut failed = replies.failed;
+        failed.retain(|_, error| error.is_unreachable());
+        Ok(failed.into_keys().map(String::from).collect())
     }
 
     async fn write(
@@ -252,9 +254,10 @@ impl Objects {
         &self.keys
     }
 
-    /// Sets where reads and repairs find an object of which no site returns a good copy.
+    /// Sets where reads and repairs find an object of which no site returns a good copy. Only
+    /// the first call counts.
     pub fn set_fallback(&self, fallback: Fallback) {
-        let _ = self.fallback.set(fallback);
+        self.fallback.get_or_init(|| fallback);
     }
 
     /// Each site by itself, with its name, in order of preference.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, TryStreamExt as _};
 use object_store::path::Path;
-use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::directory::Directory;
@@ -113,6 +113,27 @@ impl Site {
         .await
     }
 
+    /// A directory overwrites the object, and so does a server that ignores the condition.
+    pub(crate) async fn put_if_absent(&self, path: &Path, object: Bytes) -> Result<(), SiteError> {
+        let Backend::S3(store) = &self.backend else {
+            return self.put(path, object).await;
+        };
+        self.request(async {
+            match store
+                .put_opts(path, object.into(), PutMode::Create.into())
+                .await
+            {
+                Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => Ok(()),
+                Err(error) => Err(error.into()),
+            }
+        })
+        .await
+    }
+
+    pub(crate) const fn is_bucket(&self) -> bool {
+        matches!(self.backend, Backend::S3(_))
+    }
+
     pub(crate) async fn get(&self, path: &Path) -> Result<Bytes, SiteError> {
         if let Backend::S3(store) = &self.backend {
             let found = self.request(async { Ok(store.get(path).await?) }).await?;
@@ -129,7 +150,7 @@ impl Site {
     }
 
     pub(crate) async fn list(&self, prefix: &Path) -> Result<Vec<String>, SiteError> {
-        let objects = self.request(self.sizes(prefix)).await?;
+        let objects = self.sizes(prefix).await?;
         Ok(objects.into_iter().map(|(name, _)| name).collect())
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use object_store::path::Path;
 use tokio::time::Instant;
 
@@ -55,12 +56,21 @@ impl Store {
 
     /// Stores an object atomically and durably.
     pub async fn put(&self, name: &str, data: &[u8]) -> Result<(), Error> {
-        let path = self.path(name)?;
-        let failed = |_| Error::Unavailable {
-            causes: "encryption failed".into(),
-        };
-        let object = self.keys.encrypt(name, data).map_err(failed)?;
+        let (path, object) = (self.path(name)?, self.encrypt(name, data)?);
         retry(|| self.site.put(&path, object.clone())).await
+    }
+
+    /// Like [`Store::put`], but adds no version of an object that a bucket already has. It still
+    /// needs the right to write. Pass the same data, because some stores overwrite the object.
+    pub async fn put_if_absent(&self, name: &str, data: &[u8]) -> Result<(), Error> {
+        let (path, object) = (self.path(name)?, self.encrypt(name, data)?);
+        retry(|| self.site.put_if_absent(&path, object.clone())).await
+    }
+
+    /// Whether the store is in an S3 bucket, which may keep versions and delete markers.
+    #[must_use]
+    pub fn is_bucket(&self) -> bool {
+        self.site.is_bucket()
     }
 
     /// Returns an object's authenticated data.
@@ -127,6 +137,14 @@ impl Store {
     pub async fn delete(&self, name: &str) -> Result<(), Error> {
         let path = self.path(name)?;
         found(retry(|| self.site.delete(&path)).await).map(drop)
+    }
+
+    fn encrypt(&self, name: &str, data: &[u8]) -> Result<Bytes, Error> {
+        self.keys
+            .encrypt(name, data)
+            .map_err(|_| Error::Unavailable {
+                causes: "encryption failed".into(),
+            })
     }
 
     fn name(&self, path: &str) -> Option<String> {

@@ -140,7 +140,7 @@ async fn put_list_and_delete(objects: &Objects) {
     assert_eq!(objects.list("cards/1").await.unwrap().names, names);
     assert!(objects.list("cards/2/").await.unwrap().names.is_empty());
     for _ in 0..2 {
-        objects.delete("cards/10").await.unwrap();
+        assert_eq!(objects.delete("cards/10").await, Ok(Vec::new()));
     }
     assert_eq!(objects.get("cards/10").await, Err(Error::NotFound));
     assert_eq!(objects.is_durable("cards/10").await, Ok(false));
@@ -198,7 +198,7 @@ async fn north_is_down(objects: &Objects) {
     let listing = objects.list("").await.unwrap();
     assert!(listing.names.contains("during"));
     assert_eq!(listing.unreachable, ["north"]);
-    objects.delete("during").await.unwrap();
+    assert_eq!(objects.delete("during").await.unwrap(), ["north"]);
     assert_eq!(objects.is_durable("during").await, Ok(false));
     assert_unavailable(objects.get("during").await);
 }
@@ -217,6 +217,8 @@ async fn a_store_stays_below_its_prefix(fixture: &Fixture) {
     neighbour.put("log/other", DATA).await.unwrap();
     store.put("log/head", b"old").await.unwrap();
     store.put("log/head", DATA).await.unwrap();
+    assert_eq!(store.get("log/head").await.unwrap(), DATA);
+    store.put_if_absent("log/head", b"newer").await.unwrap();
     assert_eq!(store.get("log/head").await.unwrap(), DATA);
     assert_eq!(store.list("log").await.unwrap(), ["log/head"]);
     store.put("log/0.1/1-2", DATA).await.unwrap();

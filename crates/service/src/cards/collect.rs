@@ -27,6 +27,8 @@ use crate::pipeline::validation::incomplete;
 use crate::{CallContext, Service};
 
 const CONCURRENT_CHECKS: usize = 32;
+/// A round continues after a page that fails, unless so many do that the stores must be down.
+const FAILED_PAGES_MAX: usize = 16;
 const DAY: Duration = Duration::from_secs(86_400);
 /// The pages of files, and of scans, that every round takes. New images are there.
 const NEWEST_PAGES: usize = 500;
@@ -228,7 +230,9 @@ struct Round {
     first_lost: Option<String>,
     /// Whether the round takes every page.
     is_complete: bool,
-    has_missed_store: bool,
+    /// Why some pages were left unfinished at a site, or at all of them.
+    first_failure: Option<String>,
+    failed_pages: usize,
     /// The retention cutoff of this round, and of the last one that reached every store.
     cutoff: Timestamp,
     cleared: Timestamp,
@@ -255,14 +259,14 @@ impl Round {
             (self.pages, self.cutoff) = (Some(Vec::from_iter(due)), cutoff);
         }
         let Some(index) = self.pages.as_mut().and_then(Vec::pop) else {
-            if !self.has_missed_store {
+            if self.first_failure.is_none() {
                 self.cleared = self.cutoff;
                 if self.is_complete {
                     service.note_images_repaired();
                 }
             }
             return match &self.first_lost {
-                None => Ok(Outcome::Done),
+                None => self.first_failure.take().map_or(Ok(Outcome::Done), Err),
                 Some(name) => Err(format!(
                     "{} images or scans are lost, such as {name}; see `banyan card collect`",
                     self.lost
@@ -273,10 +277,19 @@ impl Round {
             .read_local(|view| Page::read(view, index))
             .map_err(failed)?;
         let (store, request) = (store(service).map_err(failed)?, Default::default());
-        let (found, lost) = collect(store, index, page, &request)
-            .await
-            .map_err(failed)?;
-        self.has_missed_store |= !found.unreachable_sites.is_empty();
+        let (found, lost) = match collect(store, index, page, &request).await {
+            Ok(collected) => collected,
+            Err(error) if self.failed_pages == FAILED_PAGES_MAX => return Err(error.message),
+            Err(error) => {
+                self.failed_pages += 1;
+                self.first_failure.get_or_insert(error.message);
+                return Ok(Outcome::More);
+            }
+        };
+        if let Some(site) = found.unreachable_sites.first() {
+            let cause = format!("image store {site} failed to list or delete images");
+            self.first_failure.get_or_insert(cause);
+        }
         let lost = report(service, lost).await;
         self.lost += lost.len();
         self.first_lost = self.first_lost.take().or(lost.into_iter().next());
@@ -310,18 +323,17 @@ async fn collect(
     let failed = |error| store_error("cannot collect images", &error);
     let prefix = hour_of(index).map_or_else(|| page_prefix(index), attachments::hour_prefix);
     let listing = store.list(&prefix).await.map_err(failed)?;
-    let mut response = v1::CollectCardImagesResponse {
-        unreachable_sites: listing.unreachable,
-        ..Default::default()
-    };
+    let mut response = v1::CollectCardImagesResponse::default();
+    let mut failed_sites = BTreeSet::from_iter(listing.unreachable);
     for name in &listing.names {
         if page.is_orphan(name) {
             response.orphans += 1;
             if !request.dry_run {
-                store.delete(name).await.map_err(failed)?;
+                failed_sites.extend(store.delete(name).await.map_err(failed)?);
             }
         }
     }
+    response.unreachable_sites = Vec::from_iter(failed_sites);
     let check = |(name, owner): (String, Owner)| async move {
         let result = restore(store, &name, request).await;
         (name, owner, result)

@@ -9,6 +9,7 @@ pub(crate) mod files;
 pub(crate) mod forecast;
 pub(crate) mod links;
 mod observations;
+mod probe_objects;
 pub(crate) mod stores;
 pub(crate) mod substitutes;
 

@@ -1,8 +1,8 @@
 //! Proves the image stores and the backup repository.
 //!
 //! Each voter writes an object named after the time, and reads the latest ones that the others have
-//! reported. A directory that was never mounted passes every other test. The name is always new, so
-//! neither a cache nor an old copy can stand in for the object.
+//! reported. A directory that was never mounted passes every other test. No name is used again, so
+//! an old copy of the store cannot stand in for it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,14 +15,13 @@ use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::evidence::{State, failure, not_configured, probe};
+use super::probe_objects::{object, reconcile_emptied, write};
 use crate::Service;
 use crate::cluster::jobs::{Job, Outcome, Placement, Run};
 
 const PERIOD: Duration = Duration::from_secs(5);
 const RETRY: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(8);
-/// Other voters may look for an object until its report and their probe have expired.
-const KEEP_MS: u64 = 20_000;
 /// The longest that the first upload waits for another voter to prove the stores.
 const PROOF_WAIT: Duration = Duration::from_secs(4);
 
@@ -218,11 +217,19 @@ async fn prove(
     };
     if may_write {
         let now = service.clock.now_ms();
-        let was_kept = write(store, service.facts.id, before.written_ms, now).await;
-        if !was_kept.map_err(cause)? && !site.is_empty() {
-            proof.emptied_ms = now;
+        let written = write(store, service.facts.id, before.written_ms, now).await;
+        let written = written.map_err(cause)?;
+        proof.written_ms = written.time_ms;
+        if !site.is_empty() {
+            let known = if written.has_vanished {
+                now
+            } else {
+                before.emptied_ms
+            };
+            let repaired = repaired_ms(&service.findings());
+            let emptied = reconcile_emptied(store, known, repaired).await;
+            proof.emptied_ms = emptied.map_err(cause)?;
         }
-        proof.written_ms = now;
     }
     let writers = writers(&service.findings(), site);
     let read = |&(node, time): &(NodeId, i64)| async move { store.get(&object(node, time)).await };
@@ -238,24 +245,6 @@ async fn prove(
         list.push(node.get());
     }
     Ok(proof)
-}
-
-fn object(node: NodeId, time_ms: i64) -> String {
-    format!("probes/{node}/{time_ms}")
-}
-
-/// Writes a node's next object and deletes its old ones. Returns false if the last one has vanished.
-async fn write(store: &Store, node: NodeId, last_ms: i64, now_ms: i64) -> Result<bool, Error> {
-    store.put(&object(node, now_ms), b"probe").await?;
-    let names = store.list(&format!("probes/{node}")).await?;
-    let last = object(node, last_ms);
-    let is_old = |name: &&String| {
-        let time = name.rsplit('/').next().and_then(|it| it.parse().ok());
-        **name != last && time.is_some_and(|it: i64| it.abs_diff(now_ms) > KEEP_MS)
-    };
-    // A failed deletion is repeated next time, and does not make the store unusable.
-    join_all(names.iter().filter(is_old).map(|it| store.delete(it))).await;
-    Ok(last_ms == 0 || names.contains(&last))
 }
 
 fn cause(error: Error) -> String {
@@ -274,6 +263,13 @@ fn writers(state: &State, site: &str) -> Vec<(NodeId, i64)> {
     written.map(|(node, it)| (node, it.written_ms)).collect()
 }
 
+/// When any voter last finished a complete repair of the images, as far as this one knows.
+fn repaired_ms(state: &State) -> i64 {
+    let reported = state.reports.values();
+    let reported = reported.map(|report| report.evidence.images_repaired_ms);
+    reported.fold(state.own.images_repaired_ms, i64::max)
+}
+
 fn publish(
     service: &Service,
     site: &str,
@@ -287,12 +283,7 @@ fn publish(
         count.saturating_add(1)
     };
     let mut state = service.findings();
-    let repaired = state
-        .reports
-        .values()
-        .map(|it| it.evidence.images_repaired_ms)
-        .max();
-    let repaired = repaired.unwrap_or(0).max(state.own.images_repaired_ms);
+    let repaired = repaired_ms(&state);
     state.update(|own| {
         let mut stores = own.image_stores.iter_mut().chain(&mut own.repository);
         let Some(store) = stores.find(|it| it.site == site) else {
