@@ -4,6 +4,8 @@
 //! dispatch to handlers and the write path. The other modules hold the handlers and jobs of one
 //! subject each, under the same names as in `domain` and `cli`.
 
+#![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
+
 pub mod access;
 pub mod cards;
 pub mod cluster;

@@ -65,6 +65,10 @@ impl Service {
                 error,
             )
         {
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "the request is refused either way"
+            )]
             let _ = synced.await;
         }
     }

@@ -41,7 +41,10 @@ pub(crate) async fn verify_access(
     if request.cursor.is_empty() {
         let anchoring =
             tokio::time::timeout_at(query::page_deadline(context), anchors::anchor(chains));
-        // What is not anchored in time is reported as unanchored.
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "the rest is reported as unanchored"
+        )]
         let _ = Box::pin(anchoring).await;
     }
     service.open_reading(context, None).await?;

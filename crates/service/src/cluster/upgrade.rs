@@ -62,7 +62,10 @@ pub(crate) async fn finalize_upgrade(
         }
     }
     if !request.dry_run {
-        // The job `cluster-facts` retries this.
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "the job `cluster-facts` retries this"
+        )]
         let _ = service.record_facts(None).await;
     }
     Ok(progress)

@@ -393,7 +393,6 @@ impl Batch<'_> {
                 .entry(proposal.officer)
                 .and_modify(|it| it.outcomes.push(outcome));
         }
-        // The commands have taken effect, so a failure here must not hide their outcomes.
         let found = self
             .officers
             .values()

@@ -39,7 +39,10 @@ impl Claims {
             released: watch::Sender::new(()),
         });
         while let Some(mut holder) = self.try_take(&claim) {
-            // Nothing is ever sent, so this returns when the holder is dropped.
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "the only result is that the holder was dropped"
+            )]
             let _ = holder.changed().await;
         }
         claim

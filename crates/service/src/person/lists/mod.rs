@@ -225,8 +225,7 @@ impl Run<'_> {
                 })
                 .unzip();
             let outcomes = propose(service, context, envelopes).await?;
-            // The commands have taken effect, so a failure here must not hide their outcomes.
-            let _ = record_duplicates(service, context, &outcomes).await;
+            record_duplicates(service, context, &outcomes).await;
             for (outcome, (row, report, is_partial)) in outcomes.iter().zip(planned) {
                 let is_conflict = matches!(outcome.result, Err(Rejection::VersionConflict { .. }));
                 if (is_conflict || is_partial && outcome.result.is_ok()) && round < ROUNDS_MAX {

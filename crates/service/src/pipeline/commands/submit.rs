@@ -168,8 +168,7 @@ pub(crate) async fn submit_batch(
         false => Some(Box::pin(answer_dry_runs(service, context, &dry, &mut batch)).await?),
     };
     let outcomes = propose(service, context, std::mem::take(&mut batch.proposed)).await?;
-    // The commands have taken effect, so a failure here must not hide their outcomes.
-    let _ = record_duplicates(service, context, &outcomes).await;
+    record_duplicates(service, context, &outcomes).await;
     Ok(SubmitBatchResponse {
         answers: batch.answers(outcomes.iter().zip(sent).map(|(outcome, request)| {
             outcome_with_token(service, outcome, request)
@@ -224,8 +223,22 @@ async fn disclose_candidates(
     Ok(logged.with(candidates).release())
 }
 
-/// Logs the records outside a registrar's area that findings point to.
+/// Logs the records outside a registrar's area that findings point to. The commands have taken
+/// effect, so a failure is reported in the node's log and does not hide their outcomes.
 pub(crate) async fn record_duplicates(
+    service: &Service,
+    context: &CallContext,
+    outcomes: &[Outcome],
+) {
+    if let Err(error) = try_record_duplicates(service, context, outcomes).await {
+        tracing::error!(
+            code = error.code,
+            "cannot write the access record of a duplicate check"
+        );
+    }
+}
+
+async fn try_record_duplicates(
     service: &Service,
     context: &CallContext,
     outcomes: &[Outcome],

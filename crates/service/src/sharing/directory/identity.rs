@@ -172,6 +172,10 @@ pub(crate) async fn forbid(
         .refusals
         .record(context.actor(), method, subject, &error)
     {
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "the request is refused either way"
+        )]
         let _ = synced.await;
     }
     error

@@ -94,7 +94,10 @@ pub(super) async fn run(
             Ok(Step::Sent(_, Ok(()))) => {
                 worker.service.metrics.webhooks.deliveries.inc();
                 backoff = BACKOFF_MIN;
-                // If this fails, the parked event is sent once more.
+                #[expect(
+                    clippy::let_underscore_must_use,
+                    reason = "the parked event is then sent once more"
+                )]
                 let _ = Box::pin(worker.advance()).await;
             }
             Ok(Step::Sent(sequence, Err(failure))) => {
