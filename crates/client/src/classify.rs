@@ -34,6 +34,8 @@ pub(crate) enum Next {
     Other(Option<Duration>),
     /// Try another endpoint; this one and the caller do not trust each other.
     Untrusted,
+    /// Give up: the caller's certificate is revoked, whatever other nodes know or whether they run.
+    Revoked,
 }
 
 impl Trouble {
@@ -42,10 +44,15 @@ impl Trouble {
         if let Some(detail) = errors::from_status(status) {
             return Self::of_detail(detail);
         }
-        if let Some(reason) = distrust(status) {
+        if let Some(fault) = distrust(status) {
             return Self {
-                next: Next::Untrusted,
-                reason,
+                next: match fault {
+                    rustls::Error::AlertReceived(AlertDescription::CertificateRevoked) => {
+                        Next::Revoked
+                    }
+                    _ => Next::Untrusted,
+                },
+                reason: fault.to_string(),
                 detail: None,
                 maybe_applied: false,
             };
@@ -171,14 +178,14 @@ const DISTRUSTING_ALERTS: [AlertDescription; 9] = [
 ];
 
 /// The TLS fault behind a failure, if it says that one side does not accept the other's certificate.
-fn distrust(status: &Status) -> Option<String> {
+fn distrust(status: &Status) -> Option<rustls::Error> {
     sources(status).find_map(|error| {
         let fault = error.downcast_ref::<rustls::Error>().or_else(|| {
             let io = error.downcast_ref::<std::io::Error>()?;
             io.get_ref()?.downcast_ref::<rustls::Error>()
         });
         match fault {
-            Some(fault) => is_distrust(fault).then(|| fault.to_string()),
+            Some(fault) => is_distrust(fault).then(|| fault.clone()),
             None => distrusting_text(&error.to_string()),
         }
     })
@@ -198,12 +205,11 @@ fn is_distrust(fault: &rustls::Error) -> bool {
 
 /// With TLS 1.3 a node's "no" to the caller's certificate arrives after the handshake, as an error of the HTTP/2
 /// connection, and h2 keeps only the text of such errors. So this one is told by its text; a test holds the wording.
-fn distrusting_text(text: &str) -> Option<String> {
-    let found = DISTRUSTING_ALERTS
-        .iter()
-        .map(|alert| rustls::Error::AlertReceived(*alert).to_string())
-        .find(|alert| text.ends_with(alert.as_str()))?;
-    Some(found)
+fn distrusting_text(text: &str) -> Option<rustls::Error> {
+    DISTRUSTING_ALERTS
+        .into_iter()
+        .map(rustls::Error::AlertReceived)
+        .find(|alert| text.ends_with(&alert.to_string()))
 }
 
 /// Why a call failed that no node refused. The errors of the transport layers are only logged.

@@ -73,6 +73,7 @@ pub enum CallError {
         stats: Stats,
     },
     /// No endpoint could be trusted, or none trusted the caller: a certificate does not fit its authority.
+    /// One node's report that the caller's certificate is revoked also ends the call.
     #[error("no endpoint accepts the connection; last tried `{}`: {reason}", stats.endpoint)]
     Untrusted {
         /// What the TLS library said.

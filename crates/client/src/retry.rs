@@ -42,7 +42,7 @@ pub(crate) enum End {
     Refused(Trouble),
     /// The time is up.
     Expired(Option<Trouble>),
-    /// No endpoint and the caller trust each other.
+    /// No endpoint and the caller trust each other, or the caller's certificate is revoked.
     Untrusted(Trouble),
 }
 
@@ -275,8 +275,10 @@ impl<'a> Journey<'a> {
         tracing::debug!(
             endpoint = %self.stats.endpoint, tries = self.stats.tries, reason = %trouble.reason, "an attempt got no response"
         );
-        if trouble.next == Next::Refused {
-            return Err(End::Refused(trouble));
+        match trouble.next {
+            Next::Refused => return Err(End::Refused(trouble)),
+            Next::Revoked => return Err(End::Untrusted(trouble)),
+            _ => {}
         }
         if self.at_most_once && self.maybe_applied {
             return Err(End::Expired(Some(trouble)));
@@ -352,7 +354,7 @@ impl<'a> Journey<'a> {
             Next::Leader(url) if self.roaming == Roaming::Anywhere => self.follow(url),
             Next::Wait(hint) => self.backoff().max(*hint),
             Next::Other(hint) => self.move_on(*hint),
-            Next::Leader(_) | Next::Untrusted | Next::Refused => self.move_on(None),
+            Next::Leader(_) | Next::Untrusted | Next::Revoked | Next::Refused => self.move_on(None),
         }
     }
 
