@@ -219,12 +219,16 @@ impl Upload<'_> {
         let (replica, repository) = (self.replica, self.repository);
         let heads = replica.stores.access.heads().map_err(local)?;
         // A failure here must not prevent the backup. Archiving and verification report it.
-        let _ = replica.archive_shipped(repository).await;
+        if let Err(error) = replica.archive_shipped(repository).await {
+            tracing::warn!(%error, "cannot archive access records before a backup");
+        }
         for (id, head) in &heads.0 {
             let read_all = self.options.full || self.suspect.contains(&object_of(*id));
             let repaired = replica.repair_chain(repository, *id, head.next, read_all);
-            if let Err(error @ BackupError::Unavailable(_)) = repaired.await {
-                return Err(error);
+            match repaired.await {
+                Err(error @ BackupError::Unavailable(_)) => return Err(error),
+                Err(error) => tracing::warn!(%error, "cannot repair archived access records"),
+                Ok(()) => {}
             }
         }
         let ends = heads.0.iter();

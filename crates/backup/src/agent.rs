@@ -26,6 +26,7 @@ use tokio::time::Instant;
 
 use crate::error::{BackupError, Result, local, unavailable};
 use crate::settings::is_same_place;
+use crate::succession::take_over::release_scratch;
 use crate::{Repository, Schedule, Settings};
 
 const KEY_THREADS: usize = 4;
@@ -105,8 +106,7 @@ impl Agent {
             ..Default::default()
         };
         // A take-over that was killed has left it.
-        #[expect(clippy::disallowed_methods, reason = "in the data directory")]
-        let _ = std::fs::remove_dir_all(replica.scratch());
+        release_scratch(&replica.scratch());
         Arc::new(Self {
             replica,
             settings,

@@ -73,8 +73,9 @@ impl Repository {
             for count in 1..=u64::MAX {
                 sleep(RENEWAL).await;
                 let began = Instant::now();
-                if this.put(&name, &count.to_be_bytes()).await.is_ok() {
-                    renewed.send_replace(began);
+                match this.put(&name, &count.to_be_bytes()).await {
+                    Ok(()) => _ = renewed.send_replace(began),
+                    Err(error) => tracing::warn!(%error, "cannot renew a backup lock"),
                 }
             }
         });
@@ -91,8 +92,7 @@ impl Repository {
             result = async { self.wait_for_others(kind).await?; work.await } => result,
         };
         renewal.shutdown().await;
-        // A lock that cannot be deleted expires.
-        let _ = self.delete(&lock).await;
+        self.unlock(&lock).await;
         self.held
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -104,7 +104,13 @@ impl Repository {
     pub async fn release_locks(&self) {
         let held = std::mem::take(&mut *self.held.lock().unwrap_or_else(PoisonError::into_inner));
         for lock in held {
-            let _ = self.delete(&lock).await;
+            self.unlock(&lock).await;
+        }
+    }
+
+    async fn unlock(&self, lock: &str) {
+        if let Err(error) = self.delete(lock).await {
+            tracing::warn!(%error, "cannot delete a backup lock; it will expire");
         }
     }
 

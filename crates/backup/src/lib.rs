@@ -21,6 +21,7 @@
 //! locks/...                leases that keep `create` and `prune` apart
 //! ```
 #![deny(missing_docs)]
+#![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
 
 mod access;
 mod agent;

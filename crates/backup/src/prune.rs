@@ -65,6 +65,7 @@ impl Repository {
         if dry_run {
             return Box::pin(self.remove_old(retention, Mode::DryRun)).await;
         }
+        self.check_owner()?;
         let work = Box::pin(self.remove_old(retention, Mode::Locked));
         match self.try_locked(Lock::Prune, work).await {
             Ok(result) => result,

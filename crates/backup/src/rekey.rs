@@ -32,6 +32,7 @@ impl Repository {
         if dry_run {
             work.await
         } else {
+            self.check_owner()?;
             self.locked(Lock::Create, work).await
         }
     }

@@ -1,6 +1,7 @@
 //! A backup repository: object access and the format marker.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -32,6 +33,8 @@ pub struct Repository {
     pub(crate) held: Arc<Mutex<BTreeSet<String>>>,
     /// If spare copies may be used, the damage that they have covered.
     recovered: Option<Arc<Mutex<BTreeSet<String>>>>,
+    /// The user who owns the directory, if this process must therefore not write to it.
+    other_owner: Option<u32>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -54,6 +57,30 @@ impl Repository {
             store: Arc::new(store),
             held: Arc::default(),
             recovered: None,
+            other_owner: None,
+        })
+    }
+
+    /// Refuses all writes to a directory of a user other than root, whose nodes could not read the
+    /// files that root creates. Call it if the process runs as root. Blocks.
+    #[expect(clippy::disallowed_methods, reason = "runs only in a command")]
+    pub fn protect_from_root(&mut self) -> Result<()> {
+        if let (Location::Directory(path), _) = locate(&self.target)? {
+            // The directory itself may be a mount point with another owner. One that cannot be read
+            // fails the command later.
+            let entries = [MARKER, SPARE_MARKER, "backups"].map(|it| path.join(it).metadata());
+            let mut owners = entries.iter().flatten().map(std::fs::Metadata::uid);
+            self.other_owner = owners.find(|it| *it != 0);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn check_owner(&self) -> Result<()> {
+        self.other_owner.map_or(Ok(()), |owner| {
+            Err(BackupError::Invalid(format!(
+                "{} belongs to user {owner}; run the command as that user, not as root",
+                self.target.url
+            )))
         })
     }
 
@@ -103,9 +130,9 @@ impl Repository {
                 .await?
                 .map_err(|error| BackupError::Invalid(format!("cannot create {url}: {error}")))?;
         }
-        // Pruning would delete other people's files here. A missing bucket fails the write below.
+        // Pruning would delete other people's files here.
         for directory in ["backups", "chunks", "log", "spares"] {
-            let is_used = self.names(directory).await.is_ok_and(|it| !it.is_empty());
+            let is_used = !self.names(directory).await?.is_empty();
             // Another node may be creating it.
             if is_used && !self.contains(MARKER).await? {
                 let cause = format!("{url} is not a backup repository, but contains {directory}/");
@@ -201,7 +228,9 @@ impl Repository {
 
     /// Has the next backup replace an object. A reader that may not write leaves no note.
     pub(crate) async fn note_damage(&self, name: &str) {
-        let _ = self.put(&damage_note(name), name.as_bytes()).await;
+        if let Err(error) = self.put(&damage_note(name), name.as_bytes()).await {
+            tracing::warn!(%error, "cannot mark a damaged backup object for replacement");
+        }
     }
 
     /// The objects that were found damaged, by the names of their notes.
@@ -215,6 +244,7 @@ impl Repository {
     }
 
     pub(crate) async fn put(&self, name: &str, data: &[u8]) -> Result<()> {
+        self.check_owner()?;
         self.explain(name, self.store.put(name, data).await)
     }
 

@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::Agent;
-use crate::error::{BackupError, Result, local};
+use crate::error::{BackupError, Result, local, or_damage, unavailable};
 use crate::images::{Page, required};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,9 +37,15 @@ impl Agent {
             let agent = Page::of_name(name).and_then(|_| agent.upgrade());
             let name = name.to_owned();
             Box::pin(async move {
-                let repository = agent?.repository().await.ok()??;
+                let warn = |error: &BackupError| {
+                    tracing::warn!(%error, "cannot read an image from the backup repository");
+                };
+                let repository = agent?.repository().await.inspect_err(warn).ok()??;
                 let read = tokio::time::timeout(READ_TIMEOUT, repository.get(&name)).await;
-                read.ok()?.ok().filter(|data| !data.is_empty())
+                let read = read.map_err(unavailable).flatten();
+                // The caller reports an image that the repository lacks too.
+                let found = or_damage(read).inspect_err(warn).ok()?;
+                found.ok().filter(|data| !data.is_empty())
             })
         })
     }

@@ -91,7 +91,10 @@ impl Agent {
         repository.check_exists().await?;
         let in_use = response.target == self.target()?;
         let archived = Box::pin(self.round(&repository, true, in_use)).await;
-        // The status shows a failure.
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "the survey records its failure in the status"
+        )]
         let _ = self.survey(true).await;
         archived.map(drop)
     }

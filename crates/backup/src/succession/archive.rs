@@ -270,11 +270,13 @@ impl Repository {
         state.install(verified).await.map(drop).map_err(local)
     }
 
-    /// Files a report. Without it, later commands only repeat work, so a failure is ignored.
+    /// Files a report. Without it, later commands only repeat work, so a failure is only logged.
     pub(crate) async fn file_report(&self, seen: Vec<(History, u64)>, state: &RestoredState) {
         let name = format!("{REPORTS}/{}", SystemClock.now().get());
         let state = state.clone();
-        let _ = self.put_json(&name, &Filed { seen, state }).await;
+        if let Err(error) = self.put_json(&name, &Filed { seen, state }).await {
+            tracing::warn!(%error, "cannot file a report in the backup repository");
+        }
     }
 
     /// How far earlier successions have read each history.

@@ -4,11 +4,6 @@
 //! Everything is planned on a copy of the survivor's state, so a dry run reports what the real one
 //! does. The survivor changes last, in one write.
 
-#![expect(
-    clippy::disallowed_methods,
-    reason = "runs only in a command, not while serving"
-)]
-
 use std::collections::BTreeSet;
 
 use banyan_consensus::network::Probed;
@@ -23,6 +18,7 @@ use banyan_wire::backup::{RestoredState, Until};
 use super::archive::{ARCHIVE, Archive, Workspace};
 use super::disks::{Disk, DiskSource, Disks, catch_up, follow};
 use super::ledger::Ledger;
+use super::take_over::{clear_scratch, release_scratch, scratch_of};
 use super::{Relation, Succession};
 use crate::Repository;
 use crate::archive::witness;
@@ -74,15 +70,15 @@ impl From<BackupError> for RecoveryFailure {
 impl Recovery<'_> {
     /// Returns where the new incarnation begins, and the report. Blocks.
     pub async fn run(&self) -> std::result::Result<(Position, RestoredState), RecoveryFailure> {
-        let scratch = super::take_over::scratch_of(self.stores);
-        let _ = std::fs::remove_dir_all(&scratch);
+        let scratch = scratch_of(self.stores);
+        clear_scratch(&scratch)?;
         let workspace = Workspace {
             path: &scratch,
             identity: self.identity,
             options: self.options,
         };
         let result = Box::pin(self.plan_and_write(workspace)).await;
-        let _ = std::fs::remove_dir_all(&scratch);
+        release_scratch(&scratch);
         result
     }
 

@@ -2,7 +2,8 @@
 
 #![expect(clippy::disallowed_methods, reason = "in the data directory")]
 
-use std::path::PathBuf;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banyan_consensus::copy_state;
@@ -28,6 +29,24 @@ const CLUSTER: &str = "the running cluster";
 /// Where a node rebuilds other histories.
 pub(super) fn scratch_of(stores: &Stores) -> PathBuf {
     stores.directory().join("succession")
+}
+
+/// Removes the scratch directory before its use, because old stores there would be opened as they are.
+pub(super) fn clear_scratch(path: &Path) -> Result<()> {
+    match std::fs::remove_dir_all(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(BackupError::Local(format!(
+            "cannot remove {}: {error}",
+            path.display()
+        ))),
+        _ => Ok(()),
+    }
+}
+
+/// Removes it after its use. The node's next start tries again.
+pub(crate) fn release_scratch(path: &Path) {
+    if let Err(error) = clear_scratch(path) {
+        tracing::warn!(%error, "temporary stores remain in the data directory");
+    }
 }
 
 impl Replica {
@@ -108,8 +127,9 @@ impl Replica {
             ledger.keeps_level = true;
             Box::pin(succession.begin(&mut ledger)).await
         };
+        clear_scratch(&path)?;
         let result = with_stores(&path, &identity, &options, begin).await;
-        let _ = std::fs::remove_dir_all(path);
+        release_scratch(&path);
         result
     }
 
@@ -169,7 +189,7 @@ impl Replica {
             identity: &identity,
             options: &options,
         };
-        let _ = std::fs::remove_dir_all(workspace.path);
+        clear_scratch(workspace.path)?;
         for history in histories {
             let Some(newest) = backups.manifests.iter().rfind(|it| it.history == *history) else {
                 let cause = format!("{} has no backup", history.stream());
@@ -179,7 +199,7 @@ impl Replica {
             let (own, place) = (&self.stores.state, (&mut disks, workspace));
             Box::pin(archive.discard(succession, own, (newest, Relation::Rival), place)).await?;
         }
-        let _ = std::fs::remove_dir_all(workspace.path);
+        release_scratch(workspace.path);
         let report = &mut succession.report;
         if let Some(time) = archive.describe(report).await? {
             let cause = format!("what the other history accepted after {time}");
