@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_operator::backup::execute;
 use banyan_operator::cluster::LocalCluster;
+use banyan_operator::deploy::backup_key;
 use banyan_wire::backup::{Action, BackupError, Catalogue, Pruned, Rekeyed, Source, absolute};
 use banyan_wire::v1::BackupTarget;
 use clap::{Args, Subcommand};
@@ -16,6 +17,7 @@ use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
 use crate::shell::output::{table, text_of};
+use crate::shell::session::usual_directory;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -92,7 +94,8 @@ pub(crate) struct Access {
     /// A node's configuration file
     #[arg(long, value_name = "FILE", conflicts_with = "dir")]
     config: Vec<PathBuf>,
-    /// Directory of a local cluster [default: that of --contexts, or target/demo]
+    /// Directory of `cluster up` or, except for a restore, of `deploy` [default: that of
+    /// --contexts, the current one, or target/demo]
     #[arg(long, value_name = "DIRECTORY")]
     dir: Option<PathBuf>,
 }
@@ -145,6 +148,24 @@ impl Access {
         self.repository
             .source(self.config.iter().cloned().chain(local).collect())
     }
+
+    /// As [`Self::source`], or else the repository and key of a deployment's directory.
+    fn source_or_deployed(&self, global: &Global) -> Source {
+        let mut source = self.source(global);
+        let directory = match (&self.dir, &global.contexts) {
+            (Some(directory), _) => directory.clone(),
+            // A deployment has its contexts in `pki/`.
+            (None, Some(contexts)) => contexts.with_file_name(".."),
+            (None, None) => usual_directory().into(),
+        };
+        if source.configs.is_empty()
+            && let Some(key_file) = backup_key(&directory)
+        {
+            source.key_file.get_or_insert(key_file);
+            source.configs.push(directory);
+        }
+        source
+    }
 }
 
 impl From<BackupError> for Failure {
@@ -165,11 +186,11 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Create(arguments) => return create::run(global, &arguments).await,
         Command::Restore(arguments) => return restore::run(global, arguments).await,
         Command::List(access) => {
-            let found = execute(&access.source(global), Action::List).await?;
+            let found = execute(&access.source_or_deployed(global), Action::List).await?;
             output.answer(&found, || describe(&found));
         }
         Command::Verify { access, backup } => {
-            let found = execute(&access.source(global), Action::Verify(backup)).await?;
+            let found = execute(&access.source_or_deployed(global), Action::Verify(backup)).await?;
             output.answer(&found, || {
                 describe(&found) + match found.warnings.is_empty() {
                     true => "\nEverything is intact.",
@@ -186,7 +207,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
                 keep: keep.map(usize::from),
                 dry_run,
             };
-            let pruned: Pruned = execute(&access.source(global), action).await?;
+            let pruned: Pruned = execute(&access.source_or_deployed(global), action).await?;
             let verb = if dry_run { "Would delete" } else { "Deleted" };
             let (removed, objects, kept) =
                 (pruned.removed.len(), pruned.objects, pruned.kept.join(", "));
@@ -199,8 +220,11 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             retire,
             dry_run,
         } => {
-            let done: Rekeyed =
-                execute(&access.source(global), Action::Rekey { retire, dry_run }).await?;
+            let done: Rekeyed = execute(
+                &access.source_or_deployed(global),
+                Action::Rekey { retire, dry_run },
+            )
+            .await?;
             let verb = if dry_run { "Would rewrite" } else { "Rewrote" };
             output.answer(&done, || {
                 format!("{verb} {} of {} objects.", done.rewritten, done.objects)

@@ -8,11 +8,12 @@ use std::time::Duration;
 use banyan_operator::cluster::access;
 use banyan_wire::conditions::{Area, area, severity_of};
 use banyan_wire::forecast::{forecast_json, word};
-use banyan_wire::v1::{HealthCondition, Severity, StatusResponse, Verdict};
+use banyan_wire::v1::{HealthCondition, MemberStatus, Severity, StatusResponse, Verdict};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
+use super::leader::unanswered;
 use super::status::{backup_line, confirmed_leader, forecast_lines, unanswered_members};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -21,6 +22,8 @@ use crate::shell::session::{Session, Usual};
 
 /// The longest wait for the first probes after a start.
 const EVIDENCE_WAIT: Duration = Duration::from_secs(10);
+/// The longest wait for a voter to respond to the leader's next heartbeat.
+const HEARTBEAT_WAIT: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(250);
 
 type Answers = BTreeMap<String, Result<StatusResponse, String>>;
@@ -57,11 +60,11 @@ struct Finding {
 
 pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
-    let answers = await_evidence(&session, &session.nodes, global.deadline()).await;
+    let mut answers = await_evidence(&session, &session.nodes, global.deadline()).await;
     if answers.values().all(Result::is_err) {
-        // A single call reports the cause with its error code.
-        session.client.status(session.any_node()?).await?;
+        unanswered(&session, &session.nodes).await?;
     }
+    confirm_voters(&session, &mut answers).await;
     let checks = assess(&answers);
     let exit = match checks.iter().position(|it| !it.passed) {
         None => Exit::Done,
@@ -120,6 +123,72 @@ pub(super) async fn await_evidence(
         }
         sleep(POLL).await;
     }
+}
+
+/// The leader counts a voter for a while after it has stopped. One that did not answer this client,
+/// perhaps because of a firewall, therefore counts only if the leader hears from it afterwards.
+async fn confirm_voters(session: &Session, answers: &mut Answers) {
+    let (began, nodes) = (Instant::now(), Vec::from_iter(answers.values().flatten()));
+    let Some(leader) = confirmed_leader(&nodes) else {
+        return;
+    };
+    let (leader_id, mut voters) = (leader.node_id, doubted_voters(leader, &nodes));
+    let mut answered = answers
+        .iter_mut()
+        .filter_map(|(name, answer)| Some((name, answer.as_mut().ok()?)));
+    let Some((endpoint, leader)) = answered.find(|it| it.1.node_id == leader_id) else {
+        return;
+    };
+    while !voters.is_empty() && began.elapsed() < HEARTBEAT_WAIT {
+        sleep(POLL).await;
+        let waited = began.elapsed();
+        // A failed call confirms no voter.
+        if let Ok(read) = session.client.status(endpoint).await {
+            let members = read.answer.members.iter();
+            let heard = members.filter(|it| was_heard_within(it, waited));
+            heard.for_each(|member| voters.retain(|it| *it != member.node));
+        }
+    }
+    if !voters.is_empty() {
+        withdraw_forecast(leader, &voters);
+    }
+}
+
+/// The voters that did not answer, and on which the leader's verdict "held" may rest.
+fn doubted_voters(leader: &StatusResponse, answered: &[&StatusResponse]) -> Vec<String> {
+    let forecast = leader.forecast.as_ref();
+    if forecast.is_some_and(|it| it.verdict() != Verdict::Held) {
+        return Vec::new();
+    }
+    let is_discounted = |member: &MemberStatus| {
+        let mut conditions = leader.conditions.iter();
+        conditions.any(|it| it.name == "member_silent" && it.detail == member.node)
+    };
+    let members = unanswered_members(leader, answered).into_iter();
+    let voters = members.filter(|it| it.membership == "voter" && !is_discounted(it));
+    voters.map(|it| it.node.clone()).collect()
+}
+
+fn was_heard_within(member: &MemberStatus, time: Duration) -> bool {
+    member.acknowledged_known && Duration::from_millis(member.acknowledged_ms_ago) < time
+}
+
+fn withdraw_forecast(leader: &mut StatusResponse, voters: &[String]) {
+    let cause = format!(
+        "neither this client nor the leader gets a response from {}",
+        voters.join(", ")
+    );
+    leader.survival_now = format!("unknown: {cause}");
+    if let Some(forecast) = &mut leader.forecast {
+        forecast.set_verdict(Verdict::Unknown);
+        forecast.losses.clear();
+    }
+    leader.conditions.push(HealthCondition {
+        name: "survival_unknown".into(),
+        message: cause,
+        runbook: "docs/runbooks/node-down.md".into(),
+        ..Default::default()
+    });
 }
 
 impl Finding {
@@ -253,7 +322,7 @@ fn assess(answers: &Answers) -> Vec<Check> {
 
 #[cfg(test)]
 mod tests {
-    use banyan_wire::v1::{Forecast, MemberStatus};
+    use banyan_wire::v1::Forecast;
 
     use super::*;
 
@@ -304,6 +373,28 @@ mod tests {
             };
             assert_eq!(results(leader), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn only_a_voter_that_the_leader_still_counts_is_doubted() {
+        let member = |(node_id, membership): (u64, &str)| MemberStatus {
+            node_id,
+            node: format!("n{node_id}"),
+            membership: membership.into(),
+            ..Default::default()
+        };
+        let members = [(1, "voter"), (2, "voter"), (3, "voter"), (4, "learner")];
+        let mut leader = StatusResponse {
+            node_id: 1,
+            members: members.map(member).into(),
+            conditions: condition("member_silent", "nothing"),
+            ..Default::default()
+        };
+        leader.conditions[0].detail = "n3".into();
+        let doubted = doubted_voters(&leader, &[&leader]);
+        assert_eq!(doubted, ["n2"]);
+        withdraw_forecast(&mut leader, &doubted);
+        assert_eq!(results(leader), ["survival", "nodes"]);
     }
 
     #[test]

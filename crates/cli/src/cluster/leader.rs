@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use banyan_client::CallError;
 use banyan_operator::cluster::access::status_of_all;
 use banyan_wire::v1;
 use clap::{Args, Subcommand};
+use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -48,7 +50,7 @@ pub(crate) struct Shape {
 pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Failure> {
     let Command::Transfer(transfer) = command;
     let session = Session::open(global, Usual::Operator)?;
-    let status = first_status(&session).await?;
+    let status = leader_status(&session).await?;
     let wanted = transfer
         .to
         .as_deref()
@@ -100,31 +102,52 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
     Ok(Exit::Done)
 }
 
-/// The status of the chosen node, or of the first that answers.
-pub(crate) async fn first_status(session: &Session) -> Result<v1::StatusResponse, Failure> {
-    if let Some(node) = &session.node {
-        return Ok(session.client.status(node).await?.answer);
+/// The leader's status, because another node's list of members may be old. If the leader cannot be
+/// reached, the status of the chosen node, or else of the most current one.
+pub(super) async fn leader_status(session: &Session) -> Result<v1::StatusResponse, Failure> {
+    let nodes = match &session.node {
+        Some(node) => std::slice::from_ref(node),
+        None => &session.nodes[..],
+    };
+    let answers = status_of_all(&session.client, nodes).await;
+    let status = match most_current(answers.into_values().flatten()) {
+        Some(status) => status,
+        None => unanswered(session, nodes).await?,
+    };
+    if status.role != "leader"
+        && !status.leader_endpoint.is_empty()
+        && let Ok(read) = session.client.status(&status.leader_endpoint).await
+        && read.answer.role == "leader"
+        && read.answer.term >= status.term
+    {
+        return Ok(read.answer);
     }
-    let answers = status_of_all(&session.client, &session.nodes).await;
-    let mut reasons = Vec::new();
-    let mut answered = Vec::new();
-    for (name, answer) in answers {
-        match answer {
-            Ok(status) => answered.push(status),
-            Err(reason) => reasons.push(format!("{name}: {reason}")),
-        }
-    }
-    // The one that knows a leader, of these the one in the highest term.
-    answered
+    Ok(status)
+}
+
+fn most_current(all: impl Iterator<Item = v1::StatusResponse>) -> Option<v1::StatusResponse> {
+    all.max_by_key(|it| {
+        (
+            it.leader_id != 0,
+            it.term,
+            it.role == "leader",
+            it.applied_index,
+        )
+    })
+}
+
+/// Asks again after no node has answered, to fail with the cause and its exit code. A refusal, such
+/// as that of a revoked certificate, says more than another node's silence.
+pub(super) async fn unanswered(
+    session: &Session,
+    nodes: &[String],
+) -> Result<v1::StatusResponse, Failure> {
+    let results = join_all(nodes.iter().map(|it| session.client.status(it))).await;
+    let best = results
         .into_iter()
-        .max_by_key(|status| (status.leader_id != 0, status.term))
-        .ok_or_else(|| {
-            Failure::new(
-                Exit::Unavailable,
-                format!("no node is reachable ({})", reasons.join("; ")),
-            )
-            .with_next("banyan cluster status")
-        })
+        .min_by_key(|result| result.as_ref().err().map(CallError::is_retryable));
+    let best = best.ok_or_else(|| Failure::usage("the context names no endpoint"))?;
+    Ok(best?.answer)
 }
 
 /// Fails if neither the leader nor this client hears the voter. The client would retry in vain.
@@ -173,4 +196,22 @@ fn name_of(status: &v1::StatusResponse, node_id: u64) -> Option<String> {
         .iter()
         .find(|member| member.node_id == node_id)?;
     Some(member.node.clone())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_leader_or_else_the_furthest_node_is_the_most_current() {
+        let nodes = [("leader", 8), ("follower", 9), ("learner", 2)];
+        let nodes = nodes.map(|(role, applied_index)| v1::StatusResponse {
+            role: role.into(),
+            leader_id: 1,
+            applied_index,
+            ..Default::default()
+        });
+        let role = |from: usize| most_current(nodes[from..].iter().cloned()).unwrap().role;
+        assert_eq!([role(0), role(1)], ["leader", "follower"]);
+    }
 }

@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::leader::first_status;
+use super::leader::leader_status;
 use super::pki::read_topology;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
@@ -158,7 +158,7 @@ impl Command {
 
 pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Failure> {
     let session = Session::open(global, Usual::Operator)?;
-    let status = first_status(&session).await?;
+    let status = leader_status(&session).await?;
     let plan = match command {
         Command::Add(Add { new, topology, .. }) => vec![add(&new_node(topology, new)?)],
         Command::Update(update) => {

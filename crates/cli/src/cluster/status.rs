@@ -177,8 +177,7 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     };
     let answers = super::check::await_evidence(&session, &nodes, EVIDENCE_WAIT).await;
     if answers.values().all(Result::is_err) {
-        // One call by itself says with its code why nobody answers: refused, not trusted, not there.
-        session.client.status(session.any_node()?).await?;
+        super::leader::unanswered(&session, &nodes).await?;
     }
     // Who asks one node only wants to know of that one.
     let mut shape = shape_of(&answers, session.node.is_none());

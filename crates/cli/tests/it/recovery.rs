@@ -1,5 +1,6 @@
 //! Recovery as an operator meets it: damage, rollbacks, rival clusters and restores.
 
+mod commands;
 mod images;
 mod replicas;
 mod repository;

@@ -7,12 +7,15 @@
 
 use std::path::{Path, PathBuf};
 
-use banyan_backup::{Destination, DiskSource, Repository, Surroundings};
+use banyan_backup::{Destination, DiskSource, Repository, Settings, Surroundings};
 use banyan_consensus::network::probe;
 use banyan_domain::NodeId;
 use banyan_service::cluster::plan::planned_members;
 use banyan_storage::{Identity, KeyError, check_master_key};
-use banyan_wire::backup::{Action, BackupError, Source};
+use banyan_topology::Topology;
+use banyan_wire::backup::{Action, BackupError, Source, absolute};
+use banyan_wire::v1::BackupTarget;
+use nix::unistd::geteuid;
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -21,16 +24,22 @@ use crate::certificates::PemFiles;
 use crate::config::NodeConfig;
 use crate::{hardening, open_files};
 
-/// Executes a JSON pair of [`Source`] and [`Action`]. Blocks.
+/// Executes a JSON pair of [`Source`] and [`Action`]. A deployment's directory may take the place
+/// of the configuration files. Blocks.
 ///
 /// # Errors
 /// [`BackupError`].
 pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
     let (source, action): (Source, Action) = serde_json::from_str(request).map_err(invalid)?;
     hardening::forbid_core_dumps().map_err(invalid)?;
-    let mut configs = Vec::new();
-    for file in &source.configs {
-        configs.push(NodeConfig::load(file).map_err(invalid)?.config);
+    let (mut configs, mut deployed) = (Vec::new(), None);
+    let is_restore = matches!(action, Action::Restore(_));
+    for path in &source.configs {
+        if !is_restore && path.join("topology.toml").is_file() {
+            deployed = Some(deployed_settings(path).map_err(invalid)?);
+        } else {
+            configs.push(NodeConfig::load(path).map_err(invalid)?.config);
+        }
     }
     let configured = configs.iter().find_map(|config| config.backup.clone());
     // With another key, the repository may be another cluster's, whose retention is unknown.
@@ -41,14 +50,21 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
         .or_else(|| Some(configured.as_ref()?.key_file.clone()));
     let missing = "no backup key: pass --key-file, or a --config or --dir that has one";
     let key_file = key_file.ok_or_else(|| BackupError::Invalid(missing.into()))?;
-    let target = configured.unwrap_or_default().complete(&source.target);
+    let target = configured
+        .or(deployed)
+        .unwrap_or_default()
+        .complete(&source.target);
     if target.url.is_empty() {
         return Err(BackupError::Invalid(
             "name the repository with --from".into(),
         ));
     }
     let url = target.url.clone();
-    let repository = Repository::open(target, &key_file)?;
+    let mut repository = Repository::open(target, &key_file)?;
+    // A restore checks the owner of the data directories instead.
+    if geteuid().is_root() && !is_restore {
+        repository.protect_from_root()?;
+    }
     let runtime = runtime("backup", 2).map_err(invalid)?;
     Ok(match action {
         Action::List => json!(runtime.block_on(repository.list())?),
@@ -71,6 +87,42 @@ pub fn run_backup_action(request: &str) -> Result<Value, BackupError> {
             surroundings.disks = other_disks(&configs, &options.disks)?;
             json!(runtime.block_on(repository.restore(&surroundings, &nodes?, &options))?)
         }
+    })
+}
+
+/// The first voter's repository in a deployment's directory. The closest setting applies.
+fn deployed_settings(directory: &Path) -> anyhow::Result<Settings> {
+    let text = std::fs::read_to_string(directory.join("topology.toml"))?;
+    let topology = Topology::parse(&text)?.topology;
+    let Some(voter) = topology.first_voter() else {
+        return Ok(Settings::default());
+    };
+    let own = match std::fs::read_to_string(directory.join(format!("{}.toml", voter.name()))) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
+        read => read?,
+    };
+    let (shared, own): (Value, Value) = (toml::from_str(&text)?, toml::from_str(&own)?);
+    let layers = [
+        &shared["deploy"]["nodes"][voter.name()],
+        &shared["deploy"]["sites"][voter.site()],
+        &shared["deploy"]["settings"],
+        &own,
+    ];
+    let setting = |key: &str| {
+        let found = layers.iter().find_map(|it| it["backup"][key].as_str());
+        found.unwrap_or_default().to_owned()
+    };
+    let path = |key: &str| absolute(directory, &setting(key));
+    let target = BackupTarget {
+        url: path("url"),
+        endpoint: setting("endpoint"),
+        region: setting("region"),
+        credentials_file: path("credentials_file"),
+        ca_file: path("ca_file"),
+    };
+    Ok(Settings {
+        target,
+        ..Settings::default()
     })
 }
 
