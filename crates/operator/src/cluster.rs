@@ -494,7 +494,10 @@ impl LocalCluster {
             process.end_now();
         }
         self.processes.clear();
-        // The state file is a help for other programs; the processes are gone either way.
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "readers of the state file check whether its processes still run"
+        )]
         let _ = self.write_state();
     }
 

@@ -1,14 +1,17 @@
 //! Runs a function of `host.sh` as root on a node's host, through the system's `ssh`.
 //!
 //! The remote command line is a constant. The script and its quoted arguments travel on standard
-//! input, so no value is read as a command or shows in a process list.
+//! input, so no value is read as a command or shows in a process list. It is sent only after the
+//! host's greeting, so a connection that fails before that has run nothing and can be retried.
 
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::{Condvar, Mutex, PoisonError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Where the package's service reads its configuration.
 pub(crate) const CONFIG_DIR: &str = "/etc/banyan";
@@ -16,7 +19,9 @@ pub(crate) const CONFIG_DIR: &str = "/etc/banyan";
 pub(crate) const DEPLOY_RECORD: &str = "deploy.json";
 
 const SCRIPT: &str = include_str!("host.sh");
-const AS_ROOT: &str = "sh -c '[ $(id -u) = 0 ] && exec bash -s; exec sudo -n bash -s'";
+const AS_ROOT: &str =
+    "sh -c 'echo banyan-connected; [ $(id -u) = 0 ] && exec bash -s; exec sudo -n bash -s'";
+const GREETING: &[u8] = b"banyan-connected";
 const SSH_OPTIONS: [&str; 4] = [
     "-T",
     "-oBatchMode=yes",
@@ -24,7 +29,36 @@ const SSH_OPTIONS: [&str; 4] = [
     "-oServerAliveInterval=15",
 ];
 /// The exit codes of `ssh` and `timeout` for a command that did not reach its host or did not end.
-pub(crate) const UNREACHED: [i32; 5] = [124, 125, 126, 127, 255];
+pub(crate) const UNREACHED: [i32; 5] = [124, 125, 126, 127, SSH_FAILED];
+const SSH_FAILED: i32 = 255;
+/// By default, the `sshd` of a jump host drops connections once ten are waiting to log in.
+const CONNECTING_MAX: usize = 8;
+/// The pauses between the attempts to connect.
+const RETRY_PAUSES_MS: [u64; 3] = [200, 600, 1_800];
+/// A busy server drops a connection at once. A host that takes longer to fail is offline.
+const DROPPED_WITHIN: Duration = Duration::from_secs(2);
+
+static CONNECTING: Mutex<usize> = Mutex::new(0);
+static CONNECTED: Condvar = Condvar::new();
+
+/// Counts one connection that has not yet logged in.
+struct Connecting;
+
+impl Connecting {
+    fn wait_for_turn() -> Self {
+        let count = CONNECTING.lock().unwrap_or_else(PoisonError::into_inner);
+        let count = CONNECTED.wait_while(count, |it| *it >= CONNECTING_MAX);
+        *count.unwrap_or_else(PoisonError::into_inner) += 1;
+        Self
+    }
+}
+
+impl Drop for Connecting {
+    fn drop(&mut self) {
+        *CONNECTING.lock().unwrap_or_else(PoisonError::into_inner) -= 1;
+        CONNECTED.notify_one();
+    }
+}
 
 /// Why a host did not do what was asked.
 #[derive(Debug, thiserror::Error)]
@@ -57,7 +91,7 @@ pub fn on_host(
             "no result within {} s",
             limit.as_secs()
         ))),
-        Some(255) | None => Err(HostError::Unreachable(said)),
+        Some(SSH_FAILED) | None => Err(HostError::Unreachable(said)),
         Some(_) => Err(HostError::Failed(said)),
     }
 }
@@ -86,26 +120,71 @@ pub(crate) fn output(
     payload: Option<&Path>,
     limit: Duration,
 ) -> io::Result<Output> {
-    let payload = payload.map(File::open).transpose()?;
-    let mut child = Command::new("timeout")
-        .args(["--foreground", &limit.as_secs().to_string(), "ssh"])
+    let mut ssh = Command::new("timeout");
+    ssh.args(["--foreground", &limit.as_secs().to_string(), "ssh"])
         .args(SSH_OPTIONS)
-        .args(["--", host, AS_ROOT])
+        .args(["--", host, AS_ROOT]);
+    run(&mut ssh, &script(call), payload, DROPPED_WITHIN)
+}
+
+/// Runs the script at most once, and retries a connection that was dropped before the greeting.
+fn run(
+    ssh: &mut Command,
+    script: &str,
+    payload: Option<&Path>,
+    dropped_within: Duration,
+) -> io::Result<Output> {
+    let mut pauses = RETRY_PAUSES_MS.into_iter();
+    loop {
+        let (turn, began) = (Connecting::wait_for_turn(), Instant::now());
+        let (output, was_sent) = attempt(ssh, script, payload, turn)?;
+        let was_dropped = !was_sent
+            && output.status.code() == Some(SSH_FAILED)
+            && began.elapsed() < dropped_within;
+        match pauses.next().filter(|_| was_dropped) {
+            Some(pause) => thread::sleep(Duration::from_millis(pause)),
+            None => return Ok(output),
+        }
+    }
+}
+
+/// Also returns whether any of the script may have been sent.
+fn attempt(
+    ssh: &mut Command,
+    script: &str,
+    payload: Option<&Path>,
+    turn: Connecting,
+) -> io::Result<(Output, bool)> {
+    let payload = payload.map(File::open).transpose()?;
+    let mut child = ssh
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    let (mut input, script) = (
-        child.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?,
-        script(call),
-    );
+    let pipes = child.stdin.take().zip(child.stdout.take());
+    let (mut input, printed) = pipes.ok_or(io::ErrorKind::BrokenPipe)?;
     thread::scope(|scope| {
-        // If the host stops reading, its exit code says why.
-        scope.spawn(move || {
-            input.write_all(script.as_bytes())?;
-            payload.map_or(Ok(0), |mut file| io::copy(&mut file, &mut input))
-        });
-        child.wait_with_output()
+        let ended = scope.spawn(|| child.wait_with_output());
+        let (mut printed, mut stdout) = (BufReader::new(printed), Vec::new());
+        // The login shell may print something first.
+        let mut lines = printed.by_ref().split(b'\n').map_while(Result::ok);
+        let is_greeted = lines.any(|it| it.ends_with(GREETING));
+        drop(turn);
+        if is_greeted {
+            // If the host stops reading, its exit code says why.
+            scope.spawn(move || {
+                input.write_all(script.as_bytes())?;
+                payload.map_or(Ok(0), |mut file| io::copy(&mut file, &mut input))
+            });
+        } else {
+            drop(input);
+        }
+        printed.read_to_end(&mut stdout)?;
+        let output = ended.join().unwrap_or_else(|panic| resume_unwind(panic))?;
+        if output.status.success() && !is_greeted {
+            return Err(io::Error::other("the account on the host ran no shell"));
+        }
+        Ok((Output { stdout, ..output }, is_greeted))
     })
 }
 
@@ -142,6 +221,97 @@ mod tests {
             .write_all(script.as_bytes())
             .unwrap();
         child.wait_with_output().unwrap()
+    }
+
+    /// Stands in for `ssh`: runs `connect` in `folder`, and then the remote command line.
+    fn ssh(folder: &Path, connect: &str) -> Command {
+        let login = AS_ROOT.replace("sudo -n ", "");
+        let mut ssh = Command::new("bash");
+        ssh.current_dir(folder)
+            .args(["-c", &format!("{connect}\n{login}")]);
+        ssh
+    }
+
+    #[test]
+    fn a_dropped_connection_is_retried_but_a_script_is_never_repeated() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, payload) = (folder.path(), folder.path().join("payload"));
+        std::fs::write(&payload, "payload").unwrap();
+        let drops_once = "mkdir dropped && exit 255; printf 'login noise'";
+        let output = run(
+            &mut ssh(path, drops_once),
+            &script(&["cat"]),
+            Some(&payload),
+            Duration::MAX,
+        )
+        .unwrap();
+        assert!(output.status.success());
+        assert_eq!(output.stdout, b"payload");
+
+        let output = run(
+            &mut ssh(path, ""),
+            "echo ran >>runs; exit 255\n",
+            None,
+            Duration::MAX,
+        )
+        .unwrap();
+        assert_eq!(output.status.code(), Some(SSH_FAILED));
+        assert_eq!(std::fs::read(path.join("runs")).unwrap(), b"ran\n");
+
+        assert!(run(&mut ssh(path, "exit 0"), "true\n", None, Duration::MAX).is_err());
+    }
+
+    #[test]
+    fn few_connections_log_in_at_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let connect = "touch $$.login; set -- *.login; echo $# >&2; sleep 0.1; rm $$.login";
+        thread::scope(|scope| {
+            for _ in 0..40 {
+                scope.spawn(|| {
+                    let output = run(
+                        &mut ssh(folder.path(), connect),
+                        "true\n",
+                        None,
+                        Duration::MAX,
+                    )
+                    .unwrap();
+                    let count = String::from_utf8(output.stderr).unwrap();
+                    assert!(count.trim().parse::<usize>().unwrap() < 10);
+                });
+            }
+        });
+    }
+
+    #[test]
+    fn a_package_replaces_nothing_unless_its_dependencies_are_met() {
+        let folder = tempfile::tempdir().unwrap();
+        // The real dpkg works in a scratch root, and there is no package mirror.
+        let test = r#"
+            mkdir -p root/var/lib/dpkg
+            dpkg() { command dpkg --root="$PWD/root" --log=/dev/null --force-not-root "$@"; }
+            apt-get() { return 100; }
+            try() {
+              umask 022
+              rm -rf tree && mkdir -p tree/DEBIAN && echo "$2" >"tree/$1"
+              printf '%s\n' "Package: $1" "Version: $2" 'Architecture: all' 'Maintainer: a' \
+                'Description: a' "${3-}" >tree/DEBIAN/control
+              dpkg-deb --build tree new.deb >/dev/null
+              set +e
+              (set -e; install_package "$(digest <new.deb)" <new.deb)
+              echo "$?:$(<"root/$1")"
+              set -e
+            }
+            try lib 2.36
+            try banyan 1 'Depends: lib (>= 2.34), absent | lib'
+            try banyan 2 'Depends: lib (>= 2.38)'
+            try banyan 3 'Depends: lib, absent | other'
+            try banyan 4 'Depends: lib (>= 2.36) | absent'
+        "#;
+        let path = folder.path().display();
+        let script = SCRIPT.replace("/var/cache", &path.to_string());
+        let printed = bash(&format!("{script}\ncd '{path}'\n{test}")).stdout;
+        let printed = String::from_utf8(printed).unwrap();
+        assert_eq!(printed, "0:2.36\n0:1\n100:1\n100:1\n0:4\n");
     }
 
     #[test]

@@ -43,7 +43,7 @@ inspect() {
     '$4 == "0A" { sub(/.*:/, "", $2); print index(own, "[" $10 "]") ? "serves" : "listens", $2 }' /proc/net/tcp*
   [ -d $etc ] || return 0
   cd $etc
-  for file in "$1.toml" topology.toml "pki/nodes/$1/peer-ca.pem"; do
+  for file in "$1.toml" topology.toml "pki/nodes/$1/"{peer-ca.pem,crl.pem,document-keys.json}; do
     if [ -f "$file" ]; then echo "text $(base64 -w0 "$file") $file"; fi
   done
   find . -path ./.deploy -prune -o -xtype f ! -name $'*\n*' -printf '%P\n' | while IFS= read -r file; do
@@ -84,9 +84,30 @@ install_package() {
   [ "$(digest <$file)" = "$1" ] || { echo "the package arrived damaged" >&2; return 1; }
   export DEBIAN_FRONTEND=noninteractive
   umask 022
-  dpkg --install $file >/dev/null 2>&1 ||
-    apt-get -qq -o DPkg::Lock::Timeout=120 install --reinstall --allow-downgrades --no-remove $file >/dev/null
+  # dpkg replaces files before it checks dependencies. apt-get checks first, and fetches them.
+  if ! { has_dependencies $file && dpkg --install $file >/dev/null 2>&1; }; then
+    apt-get -qq -o DPkg::Lock::Timeout=120 install --reinstall --allow-downgrades --no-remove \
+      --no-install-recommends $file >/dev/null
+  fi
   rm $file
+}
+has_dependencies() {
+  local needs need
+  # shellcheck disable=SC2016 # dpkg-deb expands these.
+  needs=$(dpkg-deb --show --showformat '${Pre-Depends},${Depends}' "$1") || return 1
+  while read -r need; do
+    [ -z "$need" ] || has_one_of "$need" || { echo "the package needs $need" >&2; return 1; }
+  done <<<"${needs//,/$'\n'}"
+}
+# 'NAME (RELATION VERSION) | NAME...'
+has_one_of() {
+  local name relation version installed
+  while IFS=' ()' read -r name relation version; do
+    installed=$(dpkg --status "$name" 2>/dev/null | sed -n '/^Status: .* installed$/,$s/^Version: //p')
+    [ -n "$installed" ] || continue
+    if [ -z "$relation" ] || dpkg --compare-versions "$installed" "$relation" "$version"; then return 0; fi
+  done <<<"${1//|/$'\n'}"
+  return 1
 }
 
 # NODE 'NODES TO RESTART' then KIND PATH BASE64 for each file. Checks the result in a copy first.

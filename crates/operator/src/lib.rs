@@ -4,6 +4,8 @@
 //! hosts. [`backup`], [`digest`], [`jobs`] and [`members`] work on any cluster. [`evidence`] signs
 //! the records of drills and recoveries.
 
+#![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
+
 pub mod backup;
 pub mod cluster;
 pub mod deploy;

@@ -108,6 +108,9 @@ impl From<DeployError> for Failure {
             }
             DeployError::NoPki { .. } => Self::usage(message)
                 .with_advice("Use the directory that set the cluster up, or its backup."),
+            DeployError::Outdated { .. } => Self::usage(message).with_advice(
+                "Use the directory that was applied last, or see \"An outdated directory\" in docs/operate/deployment.md.",
+            ),
             DeployError::MissingFile { possible_user, .. } => Self {
                 advice: possible_user.map(|name| {
                     format!(

@@ -84,13 +84,17 @@ pub async fn guard(
     deadline: Duration,
 ) -> Result<Vec<String>, ClusterError> {
     let mut told = Vec::new();
-    // An error means the same as the end: nobody is there.
+    #[expect(
+        clippy::let_underscore_must_use,
+        reason = "an error, like the end of the pipe, means that the drill is gone"
+    )]
     let _ = pipe.read_to_end(&mut told);
     if told == RESTORED {
         return Ok(Vec::new());
     }
     // Found only now: the program has written down what it did until its end. A drill that somebody began meanwhile is waited for.
     let found = cluster()?;
+    // If the lock cannot be used, the nodes must still come back.
     let _custody = Custody::wait(found.layout()).ok();
     cluster()?.restore(deadline).await
 }

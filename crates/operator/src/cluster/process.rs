@@ -132,6 +132,10 @@ impl NodeProcess {
 
     /// Ends it at once and reaps it; for destructors, which cannot wait without blocking.
     pub(super) fn end_now(&mut self) {
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "a destructor cannot report, and a local kill fails only for another user's process"
+        )]
         let _ = self.signal(Signal::SIGKILL);
         match self {
             NodeProcess::Child(_, child) => drop(child.wait()),
@@ -214,6 +218,10 @@ impl Starter {
             .spawn(move || {
                 while let Ok((launch, answer)) = inbox.recv() {
                     let started = launch.command().and_then(|mut command| command.spawn());
+                    #[expect(
+                        clippy::let_underscore_must_use,
+                        reason = "the caller blocks until it has the answer"
+                    )]
                     let _ = answer.send(started);
                 }
             })

@@ -69,7 +69,10 @@ impl RemoteProcess {
     pub(super) fn start(&self) -> io::Result<()> {
         self.run(Verb::Start)?;
         if self.is_deployed && self.commands.is_some() {
-            // Cancels the timer, which otherwise finds the node running.
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "this only cancels a timer, which otherwise finds the node running"
+            )]
             let _ = self.on_host(&["start_node", self.node.name()]);
         }
         Ok(())

@@ -118,7 +118,11 @@ impl LocalCluster {
         Ok(missing)
     }
 
-    /// Links and disks heal by themselves; this is only sooner. Nodes that allow no faults refuse.
+    /// Ends the faults of links and disks early.
+    #[expect(
+        clippy::let_underscore_must_use,
+        reason = "faults expire by themselves, and nodes that allow none refuse"
+    )]
     async fn calm(&self, nodes: &[String]) {
         let calmed = nodes.iter().map(async |name| {
             let _ = self.heal(std::slice::from_ref(name)).await;

@@ -37,6 +37,11 @@ impl Members {
         self.statuses.get(node.name())
     }
 
+    /// Whether the leader heard this member.
+    pub(super) fn is_working(&self, id: u64) -> bool {
+        self.leader.as_ref().is_some_and(|it| is_heard(it, id))
+    }
+
     /// The newest membership that any node knows.
     pub(super) fn list(&self) -> &[MemberStatus] {
         let newest = self.statuses.values().max_by_key(|it| it.applied_index);

@@ -105,6 +105,10 @@ pub(super) struct Directory<'a> {
 impl Drop for Directory<'_> {
     fn drop(&mut self) {
         if self.is_copy {
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "the copy is inside its original, and the next run removes it or fails"
+            )]
             let _ = fs::remove_dir_all(&self.path);
         }
     }
@@ -126,7 +130,7 @@ impl<'a> Directory<'a> {
             settings,
             is_copy: true,
         };
-        let _ = fs::remove_dir_all(&copy.path);
+        remove_leftover(&copy.path)?;
         fs::create_dir(&copy.path).map_err(unwritable(&copy.path))?;
         let configs = settings
             .topology
@@ -267,7 +271,7 @@ impl<'a> Directory<'a> {
                 return Err(DeployError::NoPki { node: node.clone() });
             }
             let staged = self.path.join("pki.new");
-            let _ = fs::remove_dir_all(&staged);
+            remove_leftover(&staged)?;
             pki::create(&pki::Options {
                 directory: &staged,
                 ..options(&path)
@@ -418,10 +422,8 @@ impl<'a> Directory<'a> {
                 }
             }
             let folder = self.path.join(format!("pki/nodes/{name}"));
-            for entry in fs::read_dir(&folder)
-                .map_err(|error| unreadable(&folder, error))?
-                .flatten()
-            {
+            let entries = fs::read_dir(&folder).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+            for entry in entries.map_err(|error| unreadable(&folder, error))? {
                 let file = entry.file_name().to_string_lossy().into_owned();
                 let kind = match file.as_str() {
                     "crl.pem" | "document.key" | "document-keys.json" => Kind::Keep,
@@ -474,6 +476,14 @@ fn write_key(path: &Path, text: &str) -> Result<(), DeployError> {
         .and_then(|()| durable::stage(&staged, 0o600, &[text.as_bytes(), b"\n"]))
         .and_then(|()| durable::rename(&staged, path))
         .map_err(unwritable(path))
+}
+
+/// Removes a directory that an interrupted run may have left.
+fn remove_leftover(path: &Path) -> Result<(), DeployError> {
+    match fs::remove_dir_all(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.map_err(unwritable(path)),
+    }
 }
 
 fn copy_all(from: &Path, to: &Path) -> io::Result<()> {

@@ -3,6 +3,7 @@
 mod secrets;
 #[cfg(test)]
 mod tests;
+mod trust;
 mod words;
 
 use std::collections::BTreeSet;
@@ -14,6 +15,7 @@ use banyan_wire::v1::MemberStatus;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use self::trust::trusts_another_ca;
 use super::cluster::Members;
 use super::directory::{
     BACKUP_KEY, Files, IMAGE_KEY, Kind, MASTER_KEY, Record, SHARED_KEYS, Wanted,
@@ -121,6 +123,7 @@ impl Plan {
         files: &Files,
         scope: &Scope,
     ) -> Result<Self, DeployError> {
+        survey.check_not_outdated(files)?;
         let topology = &survey.settings.topology;
         let mut plan = Self {
             unlisted: survey.unlisted(&scope.remove)?,
@@ -209,7 +212,11 @@ impl Plan {
         {
             plan.blocked = Some("a new cluster needs all of its voters".into());
         }
-        plan.blocked = survey.why_not_rolling().or(plan.blocked);
+        plan.keep_unreplaced(topology, survey.members);
+        plan.blocked = survey
+            .why_not_rolling()
+            .or_else(|| survey.why_not_older())
+            .or(plan.blocked);
         if scope.no_start && !is_new {
             plan.forms_cluster = false;
         }
@@ -217,6 +224,33 @@ impl Plan {
             .iter_mut()
             .for_each(|it| it.deleted.retain(|_| !scope.no_start));
         Ok(plan)
+    }
+
+    /// Cancels the removal of each working learner whose site has a node that neither works nor
+    /// joins. `members` is from before the rollout.
+    pub(super) fn keep_unreplaced(&mut self, topology: &Topology, members: &Members) {
+        let serves = |node: &Node, step: &Step| {
+            members.is_working(node.id().get())
+                || step.actions.contains(&Action::AddMember)
+                    && matches!(step.outcome, Outcome::Pending | Outcome::Done)
+        };
+        for old in &mut self.unlisted {
+            if old.is_voter || old.outcome != Outcome::Pending || !members.is_working(old.id) {
+                continue;
+            }
+            let site = members.list().iter().find(|it| it.node_id == old.id);
+            let site = site.map(|it| it.site.as_str());
+            let mut steps = topology.nodes().iter().zip(&self.nodes);
+            let missing = steps.find(|it| Some(it.0.site()) == site && !serves(it.0, it.1));
+            if let Some((new, _)) = missing {
+                old.outcome = Outcome::Skipped;
+                old.problems.push(format!(
+                    "it is kept, because its site's node {} is not in service; to remove it anyway, run `banyan member remove {}`",
+                    new.name(),
+                    old.node
+                ));
+            }
+        }
     }
 
     pub(super) fn has_problems(&self) -> bool {
@@ -251,6 +285,18 @@ impl Survey<'_> {
         Some(format!(
             "{name} runs or would run release {version}, which is too old for a rolling change. Stop every node with `systemctl stop banyand@NODE`, then apply the new package; see docs/runbooks/upgrade.md"
         ))
+    }
+
+    /// An earlier release than the leader's may be unable to read the data.
+    fn why_not_older(&self) -> Option<String> {
+        let (package, leader) = self.package.zip(self.members.leader.as_ref())?;
+        let is_older = package.level_max() < u32::MAX && package.version != leader.version;
+        (is_older && self.members.level.is_none()).then(|| {
+            format!(
+                "the leader did not say whether release {} can read its data; see `banyan upgrade status`",
+                package.version
+            )
+        })
     }
 
     fn unlisted(&self, remove: &[String]) -> Result<Vec<Unlisted>, DeployError> {
@@ -484,21 +530,14 @@ impl Site<'_> {
     fn check_keys(&self, step: &mut Step) -> Result<(), String> {
         let (name, host) = (self.node.name(), self.host);
         let (config, files) = (self.survey.settings.config(self.node), &self.files[name]);
-        let text = |path: &str| files.get(path).map(|it| String::from_utf8_lossy(&it.bytes));
-        let authority = format!("pki/nodes/{name}/peer-ca.pem");
-        if let (Some(old), Some(new), Some(_)) =
-            (host.texts.get(&authority), text(&authority), &host.data)
-            && !old
-                .split_inclusive("-----END CERTIFICATE-----")
-                .any(|it| it.contains("BEGIN") && new.contains(it.trim()))
-        {
+        if host.data.is_some() && trusts_another_ca(self.node, host, self.files) {
             return Err("it trusts another CA than this directory's pki/".into());
         }
+        // A node's keys are guarded even if its configuration there is missing or damaged.
         let installed = host.config(name);
+        let installed = installed.as_ref().or(host.data.as_ref().map(|_| config));
         for key in SHARED_KEYS {
-            let old = installed
-                .as_ref()
-                .and_then(|it| host.files.get(it.text(key)?));
+            let old = installed.and_then(|it| host.files.get(it.text(key)?));
             let (Some(old), Some(new)) = (old, config.text(key).and_then(|it| files.get(it)))
             else {
                 continue;

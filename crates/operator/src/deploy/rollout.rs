@@ -119,14 +119,22 @@ impl Rollout<'_> {
         for index in voters {
             run.change(index).await;
         }
-        // A replacement may have the name of the member that it replaces.
-        run.remove(|it| !it.is_voter).await;
+        // A replacement may have the name of the member that it replaces, or the address of one
+        // that has stopped. Any other member serves until its replacement does.
+        let is_in_the_way = |old: &Unlisted| {
+            !self.before.is_working(old.id) || nodes.iter().any(|it| it.name() == old.node)
+        };
+        run.remove(|it| !it.is_voter && is_in_the_way(it)).await;
         run.each(|_, step| joins(step)).await;
+        run.plan
+            .borrow_mut()
+            .keep_unreplaced(&self.settings.topology, self.before);
+        run.remove(|it| !it.is_voter).await;
         run.promote().await;
         run.remove(|it| it.is_voter).await;
         if !run.plan.borrow().unlisted.is_empty() {
             // The leader may have been among them.
-            let _ = self.cluster.wait_for_leader(SETTLE).await;
+            run.expect_leader("at the end").await;
         }
     }
 
@@ -168,7 +176,6 @@ impl Rollout<'_> {
         spare.await.map_err(|it| Stop::Unsafe(refusal(it.last)))
     }
 
-    /// A node also hands over when it stops, so a failure here is not fatal.
     async fn hand_over(&self, node: &Node) {
         let leader = self.cluster.leader().await.ok();
         if let Some(leader) = leader.filter(|it| it.node_id == node.id().get()) {
@@ -177,6 +184,10 @@ impl Rollout<'_> {
                 .cluster
                 .client
                 .transfer_leader(&leader.leader_endpoint, 0);
+            #[expect(
+                clippy::let_underscore_must_use,
+                reason = "a node also hands over when it stops"
+            )]
             let _ = tokio::time::timeout(SETTLE, transfer).await;
         }
     }
@@ -196,7 +207,8 @@ impl Rollout<'_> {
                 },
                 Err(cause) if asked_host.elapsed() >= HOST_POLL => {
                     if let Err(HostError::Failed(_)) = on(node, "runs", []).await {
-                        let log = on(node, "logs", ["6".into()]).await.unwrap_or_default();
+                        let log = on(node, "logs", ["6".into()]).await;
+                        let log = log.unwrap_or_else(|it| format!("(it cannot be read: {it})"));
                         return Err(Stop::Unhealthy(format!(
                             "it exited. The end of its log:\n{}",
                             log.trim_end()
@@ -518,6 +530,13 @@ impl Run<'_> {
         }
     }
 
+    async fn expect_leader(&self, when: &str) {
+        if self.rollout.cluster.wait_for_leader(SETTLE).await.is_err() {
+            let warning = format!("the cluster had no leader {when}; see `banyan cluster status`");
+            self.plan.borrow_mut().warnings.push(warning);
+        }
+    }
+
     /// Forms a new cluster, or gives voters that were stopped time to elect a leader.
     async fn form(&self) {
         let rollout = self.rollout;
@@ -528,7 +547,7 @@ impl Run<'_> {
             return;
         }
         if !rollout.record.borrow().forming {
-            let _ = rollout.cluster.wait_for_leader(SETTLE).await;
+            self.expect_leader("after its voters were started").await;
             return;
         }
         (rollout.progress)("forming the cluster");

@@ -155,9 +155,10 @@ impl Settings {
 
     /// The package that the topology names, or else the only one in the directory.
     pub(super) fn package(&self, directory: &Path) -> Result<Option<Package>, DeployError> {
-        let entries = fs::read_dir(directory).map_err(|error| unreadable(directory, error))?;
+        let entries = fs::read_dir(directory).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         let names = entries
-            .flatten()
+            .map_err(|error| unreadable(directory, error))?
+            .into_iter()
             .filter_map(|it| it.file_name().into_string().ok());
         let found =
             Vec::from_iter(names.filter(|it| it.starts_with("banyan_") && it.ends_with(".deb")));

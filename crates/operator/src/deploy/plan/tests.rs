@@ -21,6 +21,7 @@ struct World {
     record: Option<Record>,
     has_master_keys: bool,
     remove: Vec<String>,
+    package: Option<Package>,
 }
 
 fn files_of(settings: &Settings) -> Files {
@@ -111,6 +112,7 @@ impl World {
             record: None,
             has_master_keys: true,
             remove: Vec::new(),
+            package: None,
         }
     }
 
@@ -124,9 +126,13 @@ impl World {
     }
 
     fn plan(&self) -> Plan {
+        self.try_plan().unwrap()
+    }
+
+    fn try_plan(&self) -> Result<Plan, DeployError> {
         let survey = Survey {
             settings: &self.settings,
-            package: None,
+            package: self.package.as_ref(),
             record: self.record.as_ref(),
             has_master_keys: self.has_master_keys,
             hosts: &self.hosts,
@@ -136,7 +142,7 @@ impl World {
             remove: self.remove.clone(),
             no_start: false,
         };
-        Plan::new(&survey, &self.files, &scope).unwrap()
+        Plan::new(&survey, &self.files, &scope)
     }
 
     /// Each node's changes and problems.
@@ -388,4 +394,123 @@ fn a_removed_members_unit_is_disabled_unless_a_successor_has_its_name() {
     };
     assert_eq!(members.vacated_host(8, &settings.topology), Some("::1"));
     assert_eq!(members.vacated_host(9, &settings.topology), None);
+}
+
+#[test]
+fn a_working_member_is_kept_while_its_sites_new_node_is_not_in_service() {
+    let mut world = World::new();
+    let old = &mut world.members.leader.as_mut().unwrap().members[3];
+    (old.node_id, old.node, old.acknowledged_known) = (9, "old".into(), true);
+    world.remove = vec!["old".into()];
+    world.hosts.insert("n4".into(), Ok(bare()));
+    for (new, old) in [
+        (Outcome::Done, Outcome::Pending),
+        (Outcome::Skipped, Outcome::Skipped),
+        (Outcome::Failed, Outcome::Skipped),
+    ] {
+        let mut plan = world.plan();
+        assert_eq!(plan.unlisted[0].outcome, Outcome::Pending);
+        plan.nodes[3].outcome = new;
+        plan.keep_unreplaced(&world.settings.topology, &world.members);
+        assert_eq!(plan.unlisted[0].outcome, old);
+    }
+
+    world.hosts.insert("n4".into(), Err("unreachable".into()));
+    let kept = world.plan().unlisted.remove(0);
+    assert_eq!(kept.outcome, Outcome::Skipped);
+    assert!(kept.problems[0].contains("n4 is not in service"));
+
+    // Neither a member that is gone nor one of another site waits for it.
+    for (is_heard, site) in [(false, "nghe-an"), (true, "ha-tinh")] {
+        let old = &mut world.members.leader.as_mut().unwrap().members[3];
+        (old.acknowledged_known, old.site) = (is_heard, site.into());
+        assert_eq!(world.plan().unlisted[0].outcome, Outcome::Pending);
+    }
+}
+
+#[test]
+fn a_directory_that_lacks_a_hosts_revocation_or_document_key_is_refused() {
+    let (mut world, folder) = (World::new(), tempfile::tempdir().unwrap());
+    let (path, topology) = (folder.path().join("pki"), &world.settings.topology);
+    let options = banyan_pki::Options {
+        directory: &path,
+        topology,
+        valid_days: 1,
+    };
+    banyan_pki::create(&options).unwrap();
+    let pki = banyan_pki::Directory::open(&path, false).unwrap();
+    let read = || {
+        let files = ["peer-ca.pem", "crl.pem", "document-keys.json"].into_iter();
+        BTreeMap::from_iter(files.filter_map(|file| {
+            let text = std::fs::read_to_string(path.join("nodes/n4").join(file)).ok()?;
+            Some((format!("pki/nodes/n4/{file}"), text))
+        }))
+    };
+    let mut versions = vec![read()];
+    for name in ["centre@central", "registrar@nghe-an", "n3"] {
+        pki.revoke(&[name.into()], false).unwrap();
+        versions.push(read());
+    }
+    let first = pki.document_key(false, &[]).unwrap().current;
+    pki.document_key(true, &[]).unwrap();
+    versions.push(read());
+    pki.document_key(false, &[first]).unwrap();
+    versions.push(read());
+
+    let common = world.files["n4"].clone();
+    let mut is_refused = |installed: &BTreeMap<String, String>, here: &BTreeMap<String, String>| {
+        world.host("n4").texts.clone_from(installed);
+        let mut files = common.clone();
+        files.extend(here.iter().map(|(path, text)| {
+            let (kind, bytes) = (Kind::Keep, text.clone().into());
+            (path.clone(), Wanted { kind, bytes })
+        }));
+        world.files.insert("n4".into(), files);
+        matches!(world.try_plan(), Err(DeployError::Outdated { .. }))
+    };
+    for (old, installed) in versions.iter().enumerate() {
+        for (new, here) in versions.iter().enumerate() {
+            assert_eq!(is_refused(installed, here), new < old, "{old} to {new}");
+        }
+    }
+    let last = versions.last().unwrap();
+    for (path, _) in last.iter().filter(|it| !it.0.ends_with("peer-ca.pem")) {
+        let mut damaged = last.clone();
+        damaged.insert(path.clone(), "damaged".into());
+        assert!(is_refused(last, &damaged) && !is_refused(&damaged, last));
+    }
+    let mut foreign = last.clone();
+    foreign.insert("pki/nodes/n4/peer-ca.pem".into(), "another CA".into());
+    assert!(!is_refused(&foreign, &versions[0]));
+}
+
+#[test]
+fn a_key_is_kept_although_the_hosts_configuration_is_damaged() {
+    let mut world = World::new();
+    let host = world.host("n1");
+    host.texts.insert("n1.toml".into(), "damaged".into());
+    host.files.get_mut("secrets/images.key").unwrap().keys = vec!["another".into()];
+    assert!(world.lines()[0].starts_with("images.key_file lacks a key"));
+}
+
+#[test]
+fn an_earlier_release_is_not_installed_while_the_feature_level_is_unknown() {
+    let mut world = World::new();
+    let package = Package {
+        path: Default::default(),
+        version: "0.4.0".into(),
+        digest: String::new(),
+        program: String::new(),
+    };
+    let level = package.level_max();
+    world.package = Some(package);
+    for (leader, level, blocks) in [
+        ("0.5.0", None, true),
+        ("0.5.0", Some(level), false),
+        ("0.4.0", None, false),
+    ] {
+        world.members.leader.as_mut().unwrap().version = leader.into();
+        world.members.level = level;
+        assert_eq!(world.plan().blocked.is_some(), blocks, "{leader} {level:?}");
+    }
 }
