@@ -448,7 +448,9 @@ pub(super) async fn collect(global: &Global, arguments: &Collect) -> Result<Exit
         let lost = total.damaged_attachments.iter();
         lines.extend(lost.map(|id| format!("No site holds scan {id}.")));
         lines.extend(total.unreachable_sites.iter().map(|site| {
-            format!("Site {site} is unreachable, lacks its directory or bucket, or refuses to delete.")
+            format!(
+                "Site {site} is unreachable, lacks its directory or bucket, or refuses to delete."
+            )
         }));
         lines.join("\n")
     });
