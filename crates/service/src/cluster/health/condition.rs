@@ -80,6 +80,7 @@ impl From<Condition> for v1::HealthCondition {
             runbook: check.runbook.to_owned(),
             detail,
             severity: severity(check.name, true).into(),
+            subjects: Vec::new(),
         }
     }
 }
