@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 
 use crate::job::{Job, PURPOSE, full, read_card};
 use crate::requests::{self, CARD_FILE};
-use crate::revocation::{Standing, is_signer_revoked, try_leases};
+use crate::revocation::Standing;
 use crate::spoiled::{self, Sweeper};
 use crate::spool::Spool;
 
@@ -153,8 +153,14 @@ impl Worker {
                 for card in &page.cards {
                     spoiled::remove(card, &self.spool, &mut report);
                 }
+                let (standing, lease) =
+                    (Standing::of(&self.signer, &page), self.lease_terms(&page));
                 let jobs = self.fetch(page.cards, &mut report).await?;
                 if !jobs.is_empty() {
+                    // Below feature level 5, a lease cannot name the key.
+                    if standing == Standing::Revoked {
+                        return Err(signer_revoked());
+                    }
                     self.check_signer().await?;
                     // Without a decoder, every lease would spoil a serial.
                     let checked = tokio::task::spawn_blocking(check_decoder).await;
@@ -165,9 +171,7 @@ impl Worker {
                         return Ok(report);
                     }
                 }
-                let signer = page.records_signers.then(|| self.signer.id());
-                let specimen = page.records_specimens.then(|| self.signer.is_specimen());
-                let leased = self.lease(jobs, signer, specimen, &mut report).await?;
+                let leased = self.lease(jobs, &lease, &mut report).await?;
                 let results = self.render(leased, &mut report).await?;
                 self.record(results, &mut report).await?;
                 self.recover(&mut report).await?;
@@ -225,37 +229,43 @@ impl Worker {
         Ok(jobs)
     }
 
-    /// The lease names the signer, because a worker with another one may recover the package.
+    /// A lease names the signer, because a worker with another one may recover the package. It
+    /// states as much as the cluster's feature level records.
+    fn lease_terms(&self, page: &v1::ListCardsResponse) -> v1::CardCommand {
+        let mut terms = v1::CardCommand {
+            lease_seconds: self.options.lease_seconds,
+            ..requests::step("", CardStep::Lease)
+        };
+        if page.records_signers {
+            terms.signer = self.signer.id();
+        }
+        if page.records_specimens {
+            terms.specimen = Some(self.signer.is_specimen());
+            terms.signer_key = self.signer.key_id();
+        }
+        terms
+    }
+
     async fn lease(
         &self,
         jobs: Vec<Job>,
-        signer: Option<String>,
-        specimen: Option<bool>,
+        terms: &v1::CardCommand,
         report: &mut Report,
     ) -> Result<Vec<(Job, u64)>, WorkerError> {
         let lease = |job: &Job| v1::CardCommand {
+            pin: job.card.pin.clone(),
+            card: job.card.card,
             expected_version: job.card.version,
-            lease_seconds: self.options.lease_seconds,
-            signer: signer.clone().unwrap_or_default(),
-            specimen,
-            ..step(&job.card, CardStep::Lease, 0)
+            ..terms.clone()
         };
         let steps: Vec<_> = jobs.iter().map(lease).collect();
-        let revoked = || WorkerError::Signer(ProduceError::Signer(TrustError::Revoked.into()));
-        // A lease names only the certificate, and the key may be revoked under another one.
-        let (office, key) = (&self.options.office, self.signer.key_id());
-        if signer.is_some()
-            && try_leases(&self.client, office, &steps, &key).await? == Standing::Revoked
-        {
-            return Err(revoked());
-        }
         let mut leased = Vec::new();
         for (job, outcome) in jobs.into_iter().zip(self.submit(&steps).await?) {
             match outcome {
                 Ok(outcome) => leased.push((job, outcome.serial)),
                 // Another worker was first, or the person's record changed.
                 Err(rejected) if rejected.code == Code::VersionConflict.label() => {}
-                Err(rejected) if is_signer_revoked(&rejected) => return Err(revoked()),
+                Err(rejected) if is_signer_revoked(&rejected) => return Err(signer_revoked()),
                 Err(rejected) => report.fail(job.card.card, rejected.message),
             }
         }
@@ -376,6 +386,15 @@ impl Worker {
             .map(|answer| answer.map(requests::accepted))
             .collect()
     }
+}
+
+fn is_signer_revoked(rejected: &v1::Rejected) -> bool {
+    let mut causes = rejected.causes.iter();
+    causes.any(|it| it.reason == "card.signer_revoked")
+}
+
+fn signer_revoked() -> WorkerError {
+    WorkerError::Signer(ProduceError::Signer(TrustError::Revoked.into()))
 }
 
 fn step(card: &v1::Card, step: CardStep, serial: u64) -> v1::CardCommand {

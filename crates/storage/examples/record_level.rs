@@ -310,6 +310,7 @@ impl Log {
                 {
                     signer.get_or_insert(LeaseSigner {
                         id: SignerId(1),
+                        key: None,
                         specimen: None,
                     });
                 }

@@ -130,14 +130,14 @@ pub(super) async fn produce(global: &Global, arguments: &Produce) -> Result<Exit
     }
     let session = Session::open(global, Usual::Nobody)?;
     if arguments.dry_run {
-        match signer_standing(&session.client, &signer, arguments.office.as_str()).await? {
+        match signer_standing(&session.client, &signer).await? {
             Standing::Clear => {}
             Standing::Revoked => {
                 return Err(signer_failure(&TrustError::Revoked.into(), Exit::Usage));
             }
             Standing::Unknown => note(
-                "No approved file can be leased now, so a revocation in the registry could not be \
-                 ruled out. The worker checks before each lease.",
+                "A node of release 0.4.0 answered, so a revocation in the registry could not be \
+                 ruled out. Try again after the upgrade.",
             ),
         }
         global.output().answer(&Report::default(), || {

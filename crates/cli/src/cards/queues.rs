@@ -78,14 +78,16 @@ pub(super) async fn list(global: &Global, arguments: &List) -> Result<Exit, Fail
     let signer = arguments
         .signer
         .as_deref()
-        .map(super::revocation::signer_id);
+        .map(super::revocation::Target::named);
+    let signer = signer.transpose()?.unwrap_or_default();
     let mut request = v1::ListCardsRequest {
         states: states.iter().map(|state| state.code()).collect(),
         office: arguments.office.clone().unwrap_or_default(),
         province: arguments.province.clone().unwrap_or_default(),
         before: before.map(date_to_wire),
         limit: 0,
-        signer: signer.transpose()?.unwrap_or_default(),
+        signer: signer.id,
+        signer_key: signer.key_id.unwrap_or_default(),
         cursor: arguments.cursor.clone().unwrap_or_default(),
         consistency: Some(arguments.read.consistency()?),
         purpose: arguments.read.here.purpose.clone(),
@@ -192,8 +194,11 @@ pub(super) async fn stats(global: &Global, arguments: &Read) -> Result<Exit, Fai
         let retention = shape.image_retention_days.map_or(String::new(), |days| {
             format!("Images of rejected, withdrawn and cancelled files are kept for {days} days\n")
         });
+        let revoked = shape.total.signer_revoked.map_or(String::new(), |cards| {
+            format!("Not counted as holders, because their card's signer is revoked: {cards}\n")
+        });
         format!(
-            "{}{}\nHolidays: {holidays}\n{worked}{chip}{retention}{}",
+            "{}{}\n{revoked}Holidays: {holidays}\n{worked}{chip}{retention}{}",
             text_of(&rows),
             crate::units::rounding(shape.total.rounded_to),
             as_of::sentence(counts.as_of.as_ref())

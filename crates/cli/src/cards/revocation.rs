@@ -43,35 +43,43 @@ fn unreadable(error: SignerError) -> Failure {
         .with_advice("Give a signer's certificate or, without --crl, its 16-digit id.")
 }
 
-/// The id of a signer that is given by its id or its certificate.
-pub(super) fn signer_id(text: &str) -> Result<String, Failure> {
-    match SignerId::parse(text) {
-        Ok(id) => Ok(id.to_string()),
-        Err(_) => Ok(identify_signer(Path::new(text), None, &[])
-            .map_err(unreadable)?
-            .id),
+/// A signer to list or revoke.
+#[derive(Default)]
+pub(super) struct Target {
+    pub(super) id: String,
+    /// Known only from a certificate.
+    pub(super) key_id: Option<String>,
+}
+
+impl Target {
+    /// A signer that is given by its id or its certificate.
+    pub(super) fn named(text: &str) -> Result<Self, Failure> {
+        if let Ok(id) = SignerId::parse(text) {
+            let id = id.to_string();
+            return Ok(Self { id, key_id: None });
+        }
+        let found = identify_signer(Path::new(text), None, &[]).map_err(unreadable)?;
+        let (id, key_id) = (found.id, Some(found.key_id));
+        Ok(Self { id, key_id })
+    }
+
+    fn ids(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.id).chain(&self.key_id)
     }
 }
 
-/// A signer to revoke.
-struct Target {
-    id: String,
-    /// Known only from a certificate.
-    key_id: Option<String>,
-}
-
-fn targets(arguments: &RevokeSigner) -> Result<Vec<Target>, Failure> {
+/// The signers to revoke, each with the argument that names it.
+fn targets(arguments: &RevokeSigner) -> Result<Vec<(&str, Target)>, Failure> {
     let (mut targets, csca) = (Vec::new(), arguments.csca.as_deref());
     for signer in &arguments.signers {
-        if let (None, Ok(id)) = (csca, SignerId::parse(signer)) {
-            let id = id.to_string();
-            targets.push(Target { id, key_id: None });
+        if csca.is_none() {
+            targets.push((signer.as_str(), Target::named(signer)?));
             continue;
         }
         let found = identify_signer(Path::new(signer), csca, &arguments.crl).map_err(unreadable)?;
-        if csca.is_none() || found.is_listed {
+        if found.is_listed {
             let (id, key_id) = (found.id, Some(found.key_id));
-            targets.push(Target { id, key_id });
+            targets.push((signer.as_str(), Target { id, key_id }));
         } else {
             note(&format!("Skipped {signer:?}: --crl does not name it."));
         }
@@ -85,12 +93,13 @@ fn targets(arguments: &RevokeSigner) -> Result<Vec<Target>, Failure> {
 /// The first files that record a signer, in the given states or else in any.
 async fn cards_of(
     session: &Session,
-    id: &str,
+    target: &Target,
     states: &[CardState],
     limit: u32,
 ) -> Result<v1::ListCardsResponse, Failure> {
     let request = v1::ListCardsRequest {
-        signer: id.to_owned(),
+        signer: target.id.clone(),
+        signer_key: target.key_id.clone().unwrap_or_default(),
         states: states.iter().map(|state| (*state).into()).collect(),
         limit,
         consistency: requests::linearizable(),
@@ -102,8 +111,8 @@ async fn cards_of(
 }
 
 /// The registry accepts any id, so only a card shows that one was typed correctly.
-async fn require_known(session: &Session, id: &str) -> Result<(), Failure> {
-    let page = cards_of(session, id, &[], 1).await?;
+async fn require_known(session: &Session, target: &Target) -> Result<(), Failure> {
+    let (id, page) = (&target.id, cards_of(session, target, &[], 1).await?);
     // A registry that records no signers refuses the revocation itself.
     if page.records_signers && page.cards.is_empty() && page.cursor.is_empty() {
         let message = format!("no card records the signer {id}, so nothing was revoked");
@@ -115,13 +124,14 @@ async fn require_known(session: &Session, id: &str) -> Result<(), Failure> {
 }
 
 /// Says how many cards a revocation invalidates. A failure to count must not prevent it.
-async fn effect(session: &Session, id: &str) -> String {
+async fn effect(session: &Session, target: &Target) -> String {
     use CardState::{Active, Held, Printing, Produced};
     let states = [Printing, Produced, Active, Held];
-    let Ok(page) = cards_of(session, id, &states, COUNTED_MAX).await else {
+    let Ok(page) = cards_of(session, target, &states, COUNTED_MAX).await else {
         return "its cards could not be counted".to_owned();
     };
-    if page.cards.iter().any(|card| card.signer_revoked) {
+    let revoked = page.revoked_signers.unwrap_or_default().ids;
+    if target.ids().all(|id| revoked.contains(id)) {
         return "its cards were already invalid".to_owned();
     }
     let bound = if page.cursor.is_empty() {
@@ -129,7 +139,7 @@ async fn effect(session: &Session, id: &str) -> String {
     } else {
         "at least "
     };
-    let count = page.cards.len();
+    let count = page.cards.iter().filter(|it| !it.signer_revoked).count();
     let plural = if count == 1 { "" } else { "s" };
     format!("revoking it invalidates {bound}{count} card{plural}")
 }
@@ -138,19 +148,20 @@ pub(super) async fn revoke(global: &Global, arguments: &RevokeSigner) -> Result<
     let targets = targets(arguments)?;
     let session = Session::open(global, Usual::Nobody)?;
     let (mut settings, mut notes) = (v1::ConfigureCards::default(), Vec::new());
-    for Target { id, key_id } in targets {
-        if key_id.is_none() {
-            require_known(&session, &id).await?;
+    for (name, target) in targets {
+        let id = &target.id;
+        if target.key_id.is_none() {
+            require_known(&session, &target).await?;
             notes.push(format!(
-                "{id} names one certificate. To bar its key too, revoke the certificate's file."
+                "The key of {id} is revoked too if it has leased a card at feature level 5. \
+                 Otherwise, revoke the certificate's file."
             ));
         }
-        let effect = effect(&session, &id).await;
+        let effect = effect(&session, &target).await;
         notes.push(format!(
-            "Signer {id}: {effect}. To see them: banyan card list --signer {id}"
+            "Signer {id}: {effect}. To see them: banyan card list --signer {name}"
         ));
-        settings.revoked_signers.push(id);
-        settings.revoked_signers.extend(key_id);
+        settings.revoked_signers.extend(target.ids().cloned());
     }
     let exit = Box::pin(super::steps::configure(global, &arguments.filing, settings)).await?;
     if exit == Exit::Done {

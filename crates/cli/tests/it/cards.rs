@@ -189,6 +189,7 @@ async fn a_real_cluster_accepts_only_trusted_real_cards_with_chip_keys() {
             lease_seconds: 60,
             signer: "1".repeat(16),
             specimen,
+            signer_key: "2".repeat(specimen.map_or(0, |_| 16)),
             ..requests::step(&waiting, v1::CardStep::Lease)
         };
         let refusal = format!("{:#}", office.review(lease).await.unwrap_err());
@@ -238,9 +239,13 @@ fn revoke_signer_of_one_card(desk: &Desk) {
     let refusal = revoke(&format!("{id} 00000000000000ab"), 2).out;
     assert!(refusal.contains("signer 00000000000000ab"), "{refusal}");
     let notes = run(desk, CENTRE, dry_run, 0).err;
-    assert!(notes.contains("could not be ruled out"), "{notes}");
+    assert!(!notes.contains("ruled out"), "{notes}");
 
+    let total = || read(desk, CENTRE, "stats", 0)["total"].clone();
+    assert_eq!(total()["holders"], 1);
     let notes = revoke(&id, 0).err;
+    let after = total();
+    assert_eq!([&after["holders"], &after["signer_revoked"]], [0, 1]);
     assert!(notes.contains("invalidates 1 card."), "{notes}");
     assert_eq!(signed()["signer_revoked"], true);
     let refusal = run(desk, CENTRE, dry_run, 2).out;
@@ -258,7 +263,12 @@ fn refuse_a_revoked_key(desk: &Desk) {
     };
     let notes = produce("renewed", "--dry-run", 0).err;
     assert!(!notes.contains("ruled out"), "{notes}");
-    run(desk, CENTRE, "revoke-signer renewed.pem --document QD-1", 0);
+    let notes = run(desk, CENTRE, "revoke-signer renewed.pem --document QD-1", 0).err;
+    assert!(notes.contains("invalidates 1 card."), "{notes}");
+    let listed = read(desk, CENTRE, "list --signer renewed.pem", 0);
+    assert_eq!(listed["cards"][0]["serial"], 202);
+    let status = read(desk, CENTRE, "status --serial 202", 3);
+    assert_eq!(status["validity"], "not_valid");
     for signer in ["renewed", "real"] {
         for (flag, exit) in [("--dry-run", 2), ("", 5)] {
             let refusal = produce(signer, flag, exit).out;

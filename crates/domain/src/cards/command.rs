@@ -105,8 +105,10 @@ pub enum CardStep {
 /// The signer that a worker names in a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaseSigner {
-    /// Who signs the new serial.
+    /// The certificate that signs the new serial.
     pub id: SignerId,
+    /// Its key, if the worker says so.
+    pub key: Option<SignerId>,
     /// Whether that signer is a specimen, if the worker says so.
     pub specimen: Option<bool>,
 }
@@ -149,9 +151,10 @@ impl CardStep {
                 signer: Some(signer),
                 ..
             } => {
-                return match signer.specimen {
-                    Some(_) => Feature::SpecimenCards.level(),
-                    None => Feature::CardSigners.level(),
+                return match (signer.key, signer.specimen) {
+                    (Some(_), _) => Feature::SignerKeys.level(),
+                    (_, Some(_)) => Feature::SpecimenCards.level(),
+                    (None, None) => Feature::CardSigners.level(),
                 };
             }
             Self::RecordLateHits(_) => return Feature::LateHits.level(),

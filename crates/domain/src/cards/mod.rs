@@ -34,8 +34,11 @@ pub use rules::open_work::fingerprint_duplicate;
 pub use signer::SignerId;
 pub use state::identity::{BiometricStop, earlier_captures};
 pub use state::retention::{
-    EXPIRING_STATES, RETENTION_DAYS_MAX, abandoned_at, have_images_expired, image_cutoff,
-    kept_captures,
+    EXPIRING_STATES, RETENTION_DAYS_MAX, have_images_expired, image_cutoff, kept_captures,
+    retained_from,
 };
-pub use state::revocation::{card_queue_keys, has_revoked_signer, revoked_signers};
+pub use state::revocation::{
+    card_queue_keys, has_revoked_signer, revoked_signers, same_signers, signer_keys,
+};
+pub(crate) use state::tallies::Tallies;
 pub use state::{CardKey, CardValue, CardView, Queue};

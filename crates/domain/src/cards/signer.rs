@@ -5,7 +5,7 @@ use std::fmt;
 use crate::values::faults::FaultReason;
 use crate::values::reasons;
 
-/// The first 8 bytes of the SHA-256 fingerprint of a signer's certificate.
+/// The first 8 bytes of the SHA-256 fingerprint of a signer's certificate, or of its public key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SignerId(pub u64);
 

@@ -4,6 +4,7 @@ mod holidays;
 pub(super) mod identity;
 pub(super) mod retention;
 pub(super) mod revocation;
+pub(super) mod tallies;
 
 use std::collections::BTreeSet;
 
@@ -70,8 +71,16 @@ pub enum CardKey {
     ImageRetention,
     /// The time before which such applications had lost their images when that period last changed.
     ImagesExpired,
-    /// The revoked signers.
+    /// The revoked certificates and keys of signers.
     RevokedSigners,
+    /// The key of each certificate that a lease has named with one.
+    SignerKeys,
+    /// The number of a province's current cards under one certificate.
+    Signed(SignerId, Option<ProvinceCode>),
+    /// The number of files whose open review needs this file's images.
+    Reviews(CardId),
+    /// The time from which a file's retention period counts, if a review has postponed it.
+    RetainedFrom(CardId),
 }
 
 /// The value of an entry.
@@ -89,6 +98,8 @@ pub enum CardValue {
     Enrolment(Enrolment),
     /// Document signers.
     Signers(BTreeSet<SignerId>),
+    /// Certificates of document signers, each with its key.
+    SignerKeys(BTreeSet<(SignerId, SignerId)>),
 }
 
 impl Card {

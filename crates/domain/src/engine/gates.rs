@@ -182,6 +182,10 @@ features! {
     CardObjections: RELEASE_0_5, Enabled;
     /// A card records whether its signer is a specimen.
     SpecimenCards: RELEASE_0_5, Enabled;
+    /// A lease names its signer's key, and a revocation covers every certificate of that key.
+    SignerKeys: RELEASE_0_5, Enabled;
+    /// Current cards are counted by signer, and an open review keeps the images that it needs.
+    CardTallies: RELEASE_0_5, Migration;
     /// A subscription records its owner's certificate, and stops when that is revoked.
     OwnerCertificates: RELEASE_0_5, Enabled;
     /// A search that reaches its limit gives a finding, and more namesakes are compared.

@@ -1,5 +1,6 @@
 //! Migrates records from one feature level to the next (ADR 0059).
 
+mod cards;
 mod deletions;
 mod indexes;
 mod merges;
@@ -79,6 +80,7 @@ pub fn migrate_to(
         FeatureLevel::RELEASE_0_5 => {
             let mut indexed = indexes::add_numbers(view, persons.clone())?;
             indexed.extend(merges::recount(view, persons.clone())?);
+            indexed.extend(cards::tally(view, persons.clone())?);
             indexed.extend(numbers::migrate(
                 view,
                 FeatureLevel::RELEASE_0_4,

@@ -100,6 +100,18 @@ impl Registry {
         fixtures::commit_and_retry(&mut self.view, &context, &envelope).result
     }
 
+    /// Upgrades from level 4, one record at a time.
+    fn upgrade(&mut self) {
+        let level = FeatureLevel::RELEASE_0_5;
+        for person in 1..self.view.counters().unwrap().next_person {
+            self.sent += 1;
+            let position = fixtures::context(self.sent, 0).position;
+            let mutations = legacy::migrate_to(level, &self.view, position, person..person + 1);
+            self.view.absorb(mutations.unwrap());
+        }
+        self.view.set_level(level);
+    }
+
     /// The card holders of each province in a year, from the statistics.
     fn holders(&self, year: u16) -> [i64; 2] {
         let homes = ["40", "79"].map(|code| Locality::of(&province(code), &Place::default()));

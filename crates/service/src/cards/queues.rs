@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use banyan_domain::cards::{Calendar, CardId, CardKey, CardState, CardView as _, Queue, SignerId};
+use banyan_domain::cards::{
+    Calendar, CardId, CardKey, CardState, CardView as _, Queue, SignerId, revoked_signers,
+    same_signers,
+};
 use banyan_domain::engine::Feature;
 use banyan_domain::registers::WorkQueue;
 use banyan_domain::sharing::drafts::DraftView as _;
@@ -31,7 +34,8 @@ const SKIPPED_MAX: usize = 5_000;
 pub(crate) struct Query {
     pub(crate) states: BTreeSet<CardState>,
     pub(crate) office: Option<Office>,
-    pub(crate) signer: Option<SignerId>,
+    /// Ids of one signer; empty for all files.
+    pub(crate) signer: BTreeSet<SignerId>,
     pub(crate) province: Option<AreaCode>,
     pub(crate) before: Option<CalendarDate>,
     pub(crate) from: Option<Entry>,
@@ -46,9 +50,17 @@ impl Query {
         let mut states: BTreeSet<_> = faults
             .take("states", request.states.iter().map(state).collect())
             .unwrap_or_default();
-        let signer =
-            given(&*request.signer).and_then(|text| faults.take("signer", SignerId::parse(text)));
-        if signer.is_some() && !(request.office.is_empty() && request.province.is_empty()) {
+        let mut signer = BTreeSet::new();
+        for (field, text) in [
+            ("signer", &request.signer),
+            ("signer_key", &request.signer_key),
+        ] {
+            signer.extend(
+                given(text.as_str()).and_then(|it| faults.take(field, SignerId::parse(it))),
+            );
+        }
+        let is_of_signer = !signer.is_empty();
+        if is_of_signer && !(request.office.is_empty() && request.province.is_empty()) {
             faults.0.push(Fault::new(
                 "signer",
                 "cannot be combined with `office` or `province`",
@@ -58,7 +70,7 @@ impl Query {
             states.extend(
                 CardState::ALL
                     .iter()
-                    .filter(|state| signer.is_some() || state.is_open()),
+                    .filter(|state| is_of_signer || state.is_open()),
             );
         }
         if !request.office.is_empty() && !request.province.is_empty() {
@@ -98,12 +110,17 @@ impl Query {
         units: UnitsOn<'_>,
         own: Option<AreaCode>,
     ) -> Result<BTreeSet<Entry>, ViewFault> {
-        let named = self
-            .signer
-            .map(Queue::Signer)
-            .or(self.office.clone().map(Queue::Office));
+        let named = match &self.office {
+            Some(office) => vec![Queue::Office(office.clone())],
+            None if self.signer.is_empty() => Vec::new(),
+            None => Vec::from_iter(
+                same_signers(view, &self.signer)?
+                    .into_iter()
+                    .map(Queue::Signer),
+            ),
+        };
         if matches!(own, Some(AreaCode::Ward(_) | AreaCode::District(_)))
-            && named.is_none()
+            && named.is_empty()
             && self.states.iter().all(|it| it.is_open())
             && view.has_work_index()?
         {
@@ -123,7 +140,7 @@ impl Query {
         let wanted = self
             .province
             .or(own)
-            .filter(|_| named.is_none())
+            .filter(|_| named.is_empty())
             .map(|area| units.province_around(area));
         // Files stay under the province in which they were opened, also after a merger.
         let mut queues = BTreeSet::new();
@@ -131,7 +148,8 @@ impl Query {
             if self.states.contains(&state)
                 && (wanted.is_none() || wanted == successor(units, province))
             {
-                queues.insert((named.clone().unwrap_or(Queue::Province(province)), state));
+                let own = named.is_empty().then_some(Queue::Province(province));
+                queues.extend(named.iter().cloned().chain(own).map(|it| (it, state)));
             }
         }
         let mut entries = BTreeSet::new();
@@ -213,6 +231,8 @@ pub(crate) async fn list_cards(
     let ((mut cards, cursor), reading) = service.read_apart(context, read).await?;
     super::specimens::mark_barred(service, &mut cards).await?;
     let features = reading.read(|view| view.features())?;
+    let revoked = reading.read(|view| revoked_signers(view))?;
+    let ids = revoked.iter().map(SignerId::to_string).collect();
     let persons = cards.iter().map(|card| PersonId(card.person_id)).collect();
     let access = Access::new("ListCards", purpose, persons);
     let response = |as_of| v1::ListCardsResponse {
@@ -221,8 +241,28 @@ pub(crate) async fn list_cards(
         as_of,
         records_signers: Feature::CardSigners.is_on(features),
         records_specimens: Feature::SpecimenCards.is_on(features),
+        revoked_signers: Some(v1::RevokedSigners { ids }),
     };
     service.disclose(context, reading, access, response).await
+}
+
+/// The current cards of revoked signers, by today's provinces.
+fn count_revoked(
+    view: &ReadView,
+    units: UnitsOn<'_>,
+) -> Result<BTreeMap<Option<AreaCode>, u64>, ViewFault> {
+    let (signers, mut counts) = (revoked_signers(view)?, BTreeMap::new());
+    if signers.is_empty() || !Feature::CardTallies.is_on(view.features()?) {
+        return Ok(counts);
+    }
+    let provinces = BTreeSet::from_iter(view.card_counts()?.into_keys().map(|it| it.0));
+    for province in provinces {
+        let count = counts.entry(successor(units, province)).or_default();
+        for signer in &signers {
+            *count += view.card_number(&CardKey::Signed(*signer, province))?;
+        }
+    }
+    Ok(counts)
 }
 
 pub(crate) async fn count_cards(
@@ -256,6 +296,7 @@ pub(crate) async fn count_cards(
         let (_, counts) = totals.entry(successor(units, province)).or_default();
         *counts.entry(state).or_default() += count;
     }
+    let revoked = reading.read(|view| count_revoked(view, units))?;
     let provinces = totals
         .into_iter()
         .map(|(province, counts)| {
@@ -274,6 +315,10 @@ pub(crate) async fn count_cards(
                     .unwrap_or_default()
                     .to_owned(),
                 target,
+                signer_revoked: revoked
+                    .get(&province)
+                    .and_then(|it| precision.publish(*it))
+                    .unwrap_or(0),
                 counts: counts
                     .into_iter()
                     .filter_map(|(state, cards)| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use banyan_domain::cards::{
-    CardId, CardKey, CardView as _, EXPIRING_STATES, Queue, abandoned_at, image_cutoff,
+    CardId, CardKey, CardView as _, EXPIRING_STATES, Queue, image_cutoff, retained_from,
 };
 use banyan_domain::{AuditRecord, CommandName, EventSequence, PersonId, Timestamp, ViewFault};
 
@@ -66,7 +66,7 @@ impl<S: Records> StateView<S> {
         }
         let mut expired = Vec::new();
         for id in files {
-            let time = abandoned_at(self, &self.referenced_card(id)?)?;
+            let time = retained_from(self, &self.referenced_card(id)?)?;
             expired.extend(time.filter(|it| span.contains(it)).map(|_| id));
         }
         Ok(expired)

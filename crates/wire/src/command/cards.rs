@@ -54,6 +54,7 @@ pub(super) fn read(command: &v1::CardCommand) -> Result<Command, Faults> {
                 .optional("signer", &command.signer, SignerId::parse)
                 .map(|id| LeaseSigner {
                     id,
+                    key: gather.optional("signer_key", &command.signer_key, SignerId::parse),
                     specimen: command.specimen,
                 }),
         }),
@@ -191,6 +192,7 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
         Step::RecordScreening | Step::RecordLateHits | Step::RecordHolderCheck
     );
     let lease = step == Step::Lease;
+    let has_key = !command.signer_key.is_empty();
     for (field, present, allowed, required) in [
         (
             "card",
@@ -233,7 +235,18 @@ fn check_presence(command: &v1::CardCommand, gather: &mut Gather) {
             lease,
             lease && command.specimen.is_some(),
         ),
-        ("specimen", command.specimen.is_some(), lease, false),
+        (
+            "specimen",
+            command.specimen.is_some(),
+            lease,
+            lease && has_key,
+        ),
+        (
+            "signer_key",
+            has_key,
+            lease,
+            lease && command.specimen.is_some(),
+        ),
         (
             "digest",
             !command.digest.is_empty(),
@@ -276,6 +289,7 @@ pub(super) fn to_kind(command: &CardCommand) -> Kind {
             message.lease_seconds = *seconds;
             if let Some(signer) = signer {
                 message.signer = signer.id.to_string();
+                message.signer_key = signer.key.map(|it| it.to_string()).unwrap_or_default();
                 message.specimen = signer.specimen;
             }
             Step::Lease

@@ -181,8 +181,11 @@ pub struct Progress {
     pub province: String,
     pub name: String,
     pub open: u64,
-    /// Persons who hold a card: active or held, including expired ones.
+    /// Persons who hold a card: active or held, including expired ones, unless its signer is revoked.
     pub holders: u64,
+    /// Present if active or held cards have a revoked signer: their number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signer_revoked: Option<u64>,
     pub delivered: u64,
     pub target: u64,
     pub states: BTreeMap<String, u64>,
@@ -195,15 +198,19 @@ impl Progress {
     fn add(&mut self, province: &v1::ProvinceCards) {
         self.target += province.target;
         self.rounded_to = self.rounded_to.or(given(province.rounded_to));
+        let mut current = 0;
         for count in &province.counts {
             let cards_if = |test: fn(CardState) -> bool| {
                 count.cards * u64::from(CardState::from_code(count.state).is_some_and(test))
             };
             self.open += cards_if(CardState::is_open);
-            self.holders += cards_if(CardState::is_current);
+            current += cards_if(CardState::is_current);
             self.delivered += cards_if(CardState::was_delivered);
             *self.states.entry(state(count.state())).or_default() += count.cards;
         }
+        // Each count is rounded on its own, so the part can exceed the whole.
+        self.holders += current - province.signer_revoked.min(current);
+        self.signer_revoked = given(self.signer_revoked.unwrap_or(0) + province.signer_revoked);
     }
 }
 

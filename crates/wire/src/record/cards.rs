@@ -14,7 +14,9 @@ use crate::cards::{
 };
 use crate::command::{actor_to_wire, read_actor};
 use crate::gather::Gather;
-use crate::internal_v1::{StoredCard, StoredCardEvent, StoredEnrolment, StoredSigners};
+use crate::internal_v1::{
+    StoredCard, StoredCardEvent, StoredEnrolment, StoredSignerKey, StoredSignerKeys, StoredSigners,
+};
 use crate::person::{date_to_wire, read_date};
 use crate::v1;
 
@@ -51,6 +53,14 @@ pub fn encode_card_value(value: &CardValue) -> Vec<u8> {
             ids: signers.iter().map(|it| it.0).collect(),
         }
         .encode_to_vec(),
+        CardValue::SignerKeys(keys) => {
+            let stored = |(certificate, key): &(SignerId, SignerId)| StoredSignerKey {
+                certificate: certificate.0,
+                key: key.0,
+            };
+            let keys = keys.iter().map(stored).collect();
+            StoredSignerKeys { keys }.encode_to_vec()
+        }
         CardValue::Number(number) => number.encode_to_vec(),
         CardValue::Days(days) => {
             let days = days.iter().copied().map(date_to_wire).collect();
@@ -74,6 +84,12 @@ pub fn decode_card_value(key: &CardKey, bytes: &[u8]) -> Result<CardValue, Decod
         CardKey::RevokedSigners => decode("signers", bytes, |stored: StoredSigners| {
             Ok(CardValue::Signers(
                 stored.ids.into_iter().map(SignerId).collect(),
+            ))
+        }),
+        CardKey::SignerKeys => decode("signer keys", bytes, |stored: StoredSignerKeys| {
+            let read = |it: &StoredSignerKey| (SignerId(it.certificate), SignerId(it.key));
+            Ok(CardValue::SignerKeys(
+                stored.keys.iter().map(read).collect(),
             ))
         }),
         CardKey::Event(..) => decode("card event", bytes, read_event),

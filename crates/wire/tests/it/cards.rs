@@ -96,6 +96,7 @@ fn every_combination_of_fields_is_refused_or_kept_whole() {
                 lease_seconds: has(6).into(),
                 signer: String::new(),
                 specimen: None,
+                signer_key: String::new(),
                 objection: 0,
                 digest: [7; 32].repeat(has(7).into()).into(),
                 existing: (has(9) == 1).then(|| existing(step == 20)),

@@ -6,6 +6,7 @@ mod effects;
 mod import;
 pub(super) mod open_work;
 mod register;
+mod signers;
 mod writer;
 
 use banyan_seeded_bugs::{SeededBug, planted};
@@ -16,7 +17,6 @@ pub(crate) use register::Cards;
 use crate::cards::{
     Approval, Calendar, Card, CardCommand, CardGround, CardId, CardKey, CardRule, CardSettings,
     CardState, CardStep, CardValue, CardView as _, Checks, Serial, deadline_in, eligible, expiry,
-    has_revoked_signer, revoked_signers,
 };
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
@@ -83,16 +83,7 @@ pub(crate) fn decide(work: &Work<'_>, command: &CardCommand) -> Decided {
         Ok(state) => state,
         Err(rule) => return refuse(rule, Some(&before)),
     };
-    let if_revoked = match command.step {
-        CardStep::Lease {
-            signer: Some(_), ..
-        } => Some(CardRule::SignerRevoked),
-        CardStep::Produce(_) | CardStep::Deliver => Some(CardRule::SignatureRevoked),
-        _ => None,
-    };
-    if let Some(rule) = if_revoked
-        && has_revoked_signer(work.view, &card)?
-    {
+    if let Some(rule) = signers::gate(work, &command.step, &card)? {
         return refuse(rule, Some(&before));
     }
     let gated = biometrics::gate(work, &command.step, &person, &before)?;
@@ -106,6 +97,7 @@ pub(crate) fn decide(work: &Work<'_>, command: &CardCommand) -> Decided {
         return refuse(CardRule::NoAddress, Some(&before));
     }
     let mut writer = Writer::new(work);
+    signers::record_key(work, &mut writer, &command.step)?;
     if card.round() != before.round() {
         biometrics::enrol(work, &mut writer, &mut card)?;
     }
@@ -417,10 +409,7 @@ pub(crate) fn configure(work: &Work<'_>, settings: &CardSettings) -> Decided {
         writer.put(CardKey::ImagesExpired, CardValue::Number(expired));
         writer.put(CardKey::ImageRetention, CardValue::Number(days.into()));
     }
-    if !settings.revoked_signers.is_empty() {
-        let all = &revoked_signers(work.view)? | &settings.revoked_signers;
-        writer.put(CardKey::RevokedSigners, CardValue::Signers(all));
-    }
+    signers::revoke(work, &mut writer, &settings.revoked_signers)?;
     for (province, target) in &settings.targets {
         if !work.units.has(AreaCode::Province(*province)) {
             return refuse(CardRule::ProvinceUnknown, None);

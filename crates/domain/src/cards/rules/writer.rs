@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::cards::card_queue_keys;
 use crate::cards::{
-    Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard,
+    Card, CardCause, CardEvent, CardKey, CardState, CardValue, CardView as _, MadeCard, Tallies,
 };
+use crate::engine::gates::Feature;
 use crate::engine::rules::work::Work;
 use crate::{Mutation, VersionNumber, ViewFault};
 
@@ -15,6 +16,7 @@ pub(super) struct Writer<'a> {
     mutations: Vec<Mutation>,
     /// Changes to counts, summed because one command can move several files.
     counts: BTreeMap<CardKey, i64>,
+    tallies: Tallies,
 }
 
 impl<'a> Writer<'a> {
@@ -23,6 +25,7 @@ impl<'a> Writer<'a> {
             work,
             mutations: Vec::new(),
             counts: BTreeMap::new(),
+            tallies: Tallies::default(),
         }
     }
 
@@ -124,6 +127,12 @@ impl<'a> Writer<'a> {
                 .entry(CardKey::PendingCount(backlog))
                 .or_default() += 1;
         }
+        if Feature::CardTallies.indexes(self.work.features, card.person) {
+            if let Some(before) = before {
+                self.tallies.add(before, -1);
+            }
+            self.tallies.add(&card, 1);
+        }
         let made = MadeCard::of(&card);
         self.put(CardKey::Card(card.id), CardValue::Card(Box::new(card)));
         made
@@ -141,6 +150,7 @@ impl<'a> Writer<'a> {
                 (count > 0).then_some(CardValue::Number(count)),
             ));
         }
+        self.mutations.extend(self.tallies.finish(self.work.view)?);
         Ok(self.mutations)
     }
 }

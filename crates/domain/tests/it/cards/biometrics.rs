@@ -40,7 +40,7 @@ impl Registry {
             .unwrap();
     }
 
-    fn review(
+    pub(super) fn review(
         &mut self,
         officer: Actor,
         file: u64,

@@ -14,14 +14,19 @@ pub(super) fn revoke(registry: &mut Registry, id: u64) -> Result<Accepted, Rejec
 }
 
 pub(super) fn lease(id: u64) -> CardStep {
-    stated_lease(id, None)
+    stated_lease(id, None, None)
 }
 
-fn stated_lease(id: u64, specimen: Option<bool>) -> CardStep {
+fn keyed_lease(id: u64, key: u64) -> CardStep {
+    stated_lease(id, Some(key), Some(false))
+}
+
+fn stated_lease(id: u64, key: Option<u64>, specimen: Option<bool>) -> CardStep {
     CardStep::Lease {
         seconds: 60,
         signer: Some(LeaseSigner {
             id: SignerId(id),
+            key: key.map(SignerId),
             specimen,
         }),
     }
@@ -52,7 +57,7 @@ fn a_revoked_signers_card_is_neither_produced_nor_delivered() {
 
 #[test]
 fn a_serial_is_marked_as_a_specimen_from_level_5() {
-    let specimen = || stated_lease(1, Some(true));
+    let specimen = || stated_lease(1, None, Some(true));
     let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
     registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
     registry.step_as(centre(), None, specimen()).unwrap_err();
@@ -117,4 +122,93 @@ fn a_merge_keeps_the_card_whose_signer_is_sound_and_parting_returns_both() {
             .unwrap();
         assert_eq!(states(&registry), [CardState::Active; 2]);
     }
+}
+
+impl Registry {
+    /// Delivers a card to a new person.
+    fn issue(&mut self, lease: CardStep) {
+        self.pin = self.register(&format!("{}-05-17", 1950 + self.sent % 50));
+        let mut steps = life_cycle(CardGround::FirstIssue);
+        steps[4] = lease;
+        self.steps(&steps);
+    }
+
+    fn is_valid(&self, file: u64) -> bool {
+        let (card, today) = (self.card(file), CalendarDate::in_viet_nam(self.now));
+        let validity = self
+            .view
+            .card_validity(&card, card.serial().unwrap(), today);
+        validity.unwrap() == CardValidity::Valid
+    }
+}
+
+#[test]
+fn a_revocation_covers_every_certificate_of_the_key() {
+    // The key 10 has the certificates 1 and 2.
+    for revoked in [1, 2, 10] {
+        let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+        let waiting = registry.pin;
+        registry.issue(lease(1));
+        registry.upgrade();
+        for (id, key) in [(1, 10), (2, 10), (3, 30)] {
+            registry.issue(keyed_lease(id, key));
+        }
+        revoke(&mut registry, revoked).unwrap();
+        let valid = [1, 2, 3, 4].map(|file| registry.is_valid(file));
+        assert_eq!(valid, [false, false, false, true], "{revoked}");
+        registry.pin = waiting;
+        registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+        for lease in [keyed_lease(4, 10), lease(2)] {
+            assert_eq!(registry.step(lease), Err(CardRule::SignerRevoked));
+        }
+    }
+}
+
+#[test]
+fn a_key_that_was_revoked_at_level_4_is_refused_from_level_5() {
+    let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+    registry.steps(&life_cycle(CardGround::FirstIssue)[..4]);
+    registry
+        .step_as(centre(), None, stated_lease(1, Some(10), None))
+        .unwrap_err();
+    revoke(&mut registry, 10).unwrap();
+    registry.upgrade();
+    assert_eq!(
+        registry.step(keyed_lease(1, 10)),
+        Err(CardRule::SignerRevoked)
+    );
+}
+
+#[test]
+fn a_restore_revokes_a_certificate_whose_key_only_the_discarded_history_knew() {
+    let at_level_4 = || Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+    let [mut own, mut later] = [at_level_4(), at_level_4()];
+    own.issue(lease(1));
+    later.issue(lease(1));
+    later.upgrade();
+    later.issue(keyed_lease(1, 10));
+    revoke(&mut later, 10).unwrap();
+    for restriction in restrictions(&own.view, &later.view, NOON).unwrap() {
+        for carried in restriction(&own.view).unwrap() {
+            own.send(centre(), carried.command).unwrap();
+        }
+    }
+    assert!(!own.is_valid(1));
+    assert_eq!(revoked_signers(&own.view), revoked_signers(&later.view));
+}
+
+#[test]
+fn current_cards_are_counted_by_signer_from_the_upgrade() {
+    let mut registry = Registry::with(FeatureLevel::RELEASE_0_4, "1990-05-17", NOON);
+    registry.issue(lease(1));
+    registry.issue(lease(1));
+    let key = CardKey::Signed(SignerId(1), registry.card(1).province);
+    let count = |registry: &Registry| registry.view.card_number(&key).unwrap();
+    assert_eq!(count(&registry), 0);
+    registry.upgrade();
+    assert_eq!(count(&registry), 2);
+    registry.steps(&[CardStep::ReportLost]);
+    assert_eq!(count(&registry), 1);
+    registry.issue(keyed_lease(1, 10));
+    assert_eq!(count(&registry), 2);
 }

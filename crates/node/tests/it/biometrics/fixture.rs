@@ -245,6 +245,7 @@ impl Bureau {
             reason: kind.as_str_name().into(),
             lease_seconds: (kind == CardStep::Lease).into(),
             signer: "1".repeat(if kind == CardStep::Lease { 16 } else { 0 }),
+            signer_key: "2".repeat(if kind == CardStep::Lease { 16 } else { 0 }),
             specimen: (kind == CardStep::Lease).then_some(false),
             digest: [7; 32].repeat((kind == CardStep::Produce).into()).into(),
             ..step(&file.pin, kind)

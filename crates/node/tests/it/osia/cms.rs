@@ -228,6 +228,7 @@ impl Office<'_> {
             lease_seconds: 60,
             signer: "1".repeat(16),
             specimen: Some(false),
+            signer_key: "2".repeat(16),
             ..step(CardStep::Lease)
         };
         let mut registry = self.cluster.centre(self.osia.node).await;

@@ -376,7 +376,7 @@ impl<'a> Source<'a> {
             _ => None,
         });
         let files = queues::Query {
-            signer: None,
+            signer: Default::default(),
             states: states.collect(),
             office: self.query.office.clone(),
             province: self.query.unit,

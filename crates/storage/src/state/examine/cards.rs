@@ -4,10 +4,13 @@
 use std::collections::BTreeMap;
 
 use banyan_domain::cards::{
-    Backlog, Card, CardId, CardKey, CardView as _, card_queue_keys, revoked_signers,
+    Backlog, Card, CardId, CardKey, CardValue, CardView as _, card_queue_keys, revoked_signers,
+    signer_keys,
 };
+use banyan_domain::engine::Feature;
 use banyan_domain::statistics::Census;
 use banyan_domain::{CountryCode, PersonVersion, VersionNumber, View as _, ViewFault};
+use banyan_wire::record::encode_card_value;
 
 use super::expected::Sum;
 use super::{Invariant, Run, Tally};
@@ -24,9 +27,11 @@ impl<S: Records> StateView<S> {
     ) -> Result<(), ViewFault> {
         let [mut files, mut events, mut queued, mut pending] = [Sum::default(); 4];
         let mut backlogs = BTreeMap::from_iter(Backlog::ALL.iter().map(|it| (*it, 0)));
-        let mut counts = BTreeMap::new();
-        // Nothing else implies the revocations, so they only have to decode.
+        let (mut counts, mut tallies) = (BTreeMap::new(), BTreeMap::new());
+        // Nothing else implies the revocations and keys, so they only have to decode.
         revoked_signers(self)?;
+        signer_keys(self)?;
+        let features = self.features()?;
         let reserved = self.reserved(Series::CardFiles)?;
         for id in reserved
             .used(self.card_number(&CardKey::Total)?)
@@ -48,13 +53,18 @@ impl<S: Records> StateView<S> {
                 *backlogs.entry(backlog).or_default() += 1;
             }
             *counts.entry((card.province, card.state)).or_default() += 1;
+            if Feature::CardTallies.indexes(features, card.person) {
+                for key in card.tallies() {
+                    *tallies.entry(key).or_default() += 1;
+                }
+            }
             let holder = self.version(card.person)?;
             let record = |person| {
                 self.version(person)?
                     .ok_or_else(|| fault("a merged record is missing"))
             };
             if holder.is_some()
-                && let Some(fact) = Census::of_card(self.features()?, &card, record)?
+                && let Some(fact) = Census::of_card(features, &card, record)?
             {
                 tally.count(fact);
             }
@@ -89,7 +99,7 @@ impl<S: Records> StateView<S> {
                 run.found.breach(Invariant::CardFilesAreIndexed, None, what);
             }
         }
-        let mut differs = counts != self.card_counts()?;
+        let mut differs = counts != self.card_counts()? || !self.has_tallies(tallies)?;
         for (backlog, count) in backlogs {
             differs |= self.card_number(&CardKey::PendingCount(backlog))? != count;
         }
@@ -101,6 +111,24 @@ impl<S: Records> StateView<S> {
             );
         }
         Ok(())
+    }
+
+    fn has_tallies(&self, tallies: BTreeMap<CardKey, u64>) -> Result<bool, ViewFault> {
+        let [mut expected, mut stored] = [Sum::default(); 2];
+        for (key, count) in tallies {
+            expected.add(
+                &cards::key(&key),
+                &encode_card_value(&CardValue::Number(count)),
+            );
+        }
+        for tag in [cards::SIGNED_COUNT, cards::REVIEW_COUNT] {
+            self.records
+                .scan(Family::Indexes, &[tag], &[tag + 1], |key, plain| {
+                    stored.add(key, plain);
+                    Ok(true)
+                })?;
+        }
+        Ok(stored == expected)
     }
 
     fn subjects(&self, run: &mut Run<'_>) -> Result<Sum, ViewFault> {

@@ -22,6 +22,10 @@
 //! | 0x93 | backlog 1, file 8 | empty |
 //! | 0x94 | backlog 1 | count |
 //! | 0x97 | | `StoredSigners`: the revoked ones |
+//! | 0xa0 | signer 8, province 2 | count of current cards |
+//! | 0xa1 | file 8 | count of open reviews that need its images |
+//! | 0xa2 | file 8 | the postponed start of its retention period |
+//! | 0xa3 | | `StoredSignerKeys` |
 //!
 //! A province is two ASCII digits, or `--` for none. Numeric values are protobuf `UInt64Value`.
 
@@ -29,11 +33,13 @@ use banyan_domain::cards::{CardId, CardKey, CardState, Queue};
 use banyan_domain::{CalendarDate, ProvinceCode};
 
 pub(in crate::state) use super::tags::{
-    CARD, CARD_COUNT, CARD_EVENT, MATCHER_SUBJECT, PENDING, QUEUED, RESERVED_PRINTS,
+    CARD, CARD_COUNT, CARD_EVENT, MATCHER_SUBJECT, PENDING, QUEUED, RESERVED_PRINTS, REVIEW_COUNT,
+    SIGNED_COUNT,
 };
 use super::tags::{
     CARD_TARGET, CARD_TOTAL, CHIP_BYTES, ENROLMENT, HOLIDAYS, IMAGE_RETENTION, IMAGES_EXPIRED,
-    INHERITED_CARD, LATEST_CARD, MATCHING, PENDING_COUNT, REVOKED_SIGNERS, WORKING_DAYS,
+    INHERITED_CARD, LATEST_CARD, MATCHING, PENDING_COUNT, RETAINED_FROM, REVOKED_SIGNERS,
+    SIGNER_KEYS, WORKING_DAYS,
 };
 
 /// The stored key of a card entry.
@@ -66,6 +72,13 @@ pub fn key(key: &CardKey) -> Vec<u8> {
         CardKey::ImageRetention => tagged(IMAGE_RETENTION, &[]),
         CardKey::ImagesExpired => tagged(IMAGES_EXPIRED, &[]),
         CardKey::RevokedSigners => tagged(REVOKED_SIGNERS, &[]),
+        CardKey::SignerKeys => tagged(SIGNER_KEYS, &[]),
+        CardKey::Signed(id, code) => tagged(
+            SIGNED_COUNT,
+            &[&id.0.to_be_bytes(), province(code.as_ref())],
+        ),
+        CardKey::Reviews(id) => tagged(REVIEW_COUNT, &[&id.0.to_be_bytes()]),
+        CardKey::RetainedFrom(id) => tagged(RETAINED_FROM, &[&id.0.to_be_bytes()]),
         CardKey::Matching(field) => vec![MATCHING, *field as u8],
         CardKey::Enrolment(number) => tagged(ENROLMENT, &[&number.to_be_bytes()]),
         CardKey::Subject(id) => tagged(MATCHER_SUBJECT, &[&id.0.to_be_bytes()]),

@@ -152,6 +152,14 @@ tags! {
     pub(crate) REGISTERED = 0x9b;
     /// Tag of the daily use of the draft quota.
     pub(crate) DRAFT_BYTES = 0x9c;
+    /// Tag of the count of current cards by signer and province.
+    pub(crate) SIGNED_COUNT = 0xa0;
+    /// Tag of the count of open reviews that need a card file's images.
+    pub(crate) REVIEW_COUNT = 0xa1;
+    /// Tag of the postponed start of a card file's retention period.
+    pub(crate) RETAINED_FROM = 0xa2;
+    /// Tag of the keys of card signers' certificates.
+    pub(crate) SIGNER_KEYS = 0xa3;
     /// Tag of a move request.
     pub(crate) MOVE = 0xb0;
     /// Tag of the number of move requests.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banyan_domain::cards::{Backlog, CardId, CardKey, CardState, CardValue, Queue};
+use banyan_domain::cards::{Backlog, CardId, CardKey, CardState, CardValue, CardView as _, Queue};
 use banyan_domain::{CalendarDate, ProvinceCode, ViewFault};
 use banyan_wire::record::decode_card_value;
 
@@ -44,6 +44,10 @@ impl<S: Records> StateView<S> {
         after: CardId,
         limit: usize,
     ) -> Result<Vec<CardId>, ViewFault> {
+        // An empty backlog is polled often, and a scan would step over every deleted entry.
+        if self.card_number(&CardKey::PendingCount(backlog))? == 0 {
+            return Ok(Vec::new());
+        }
         let from = cards::key(&CardKey::Pending(
             backlog,
             CardId(after.0.saturating_add(1)),
