@@ -188,6 +188,8 @@ features! {
     CardTallies: RELEASE_0_5, Migration;
     /// A subscription records its owner's certificate, and stops when that is revoked.
     OwnerCertificates: RELEASE_0_5, Enabled;
+    /// The log records revoked certificates and document keys.
+    Revocations: RELEASE_0_5, Enabled;
     /// A search that reaches its limit gives a finding, and more namesakes are compared.
     CandidateLimits: RELEASE_0_5, Migration;
     /// The head of a household with a short number is indexed and found by street.
