@@ -136,12 +136,17 @@ pub(crate) async fn collect_card_images(
     let reading = service.open_reading(context, None).await?;
     let page = reading.read(|view| Page::read(view, index))?;
     let next = reading.read(|view| next_page(view, index))?;
-    let (mut response, lost) = collect(store, index, page, request).await?;
+    let began_ms = service.clock.now_ms();
+    let Collected {
+        mut response,
+        lost,
+        has_all_sites,
+    } = collect(store, index, page, request).await?;
     if !request.dry_run {
         report(service, lost).await;
-    }
-    if next.is_none() && !request.dry_run && response.unreachable_sites.is_empty() {
-        service.note_images_repaired();
+        if has_all_sites {
+            service.note_page_repaired(index, next, began_ms);
+        }
     }
     response.next_page = next.map_or(0, |index| index + 1);
     Ok(response)
@@ -159,7 +164,8 @@ fn next_page(view: &ReadView, after: u64) -> Result<Option<u64>, ViewFault> {
         .map(page_of))
 }
 
-/// The pages of scans, including those that hold only orphans.
+/// The pages of scans, including those that hold only orphans. If only a site that fails now has
+/// such a page, a later round finds it.
 async fn scan_pages(service: &Service) -> Result<Vec<u64>, ErrorDetail> {
     let listed = store(service)?.directories(attachments::DIRECTORY).await;
     let listed = listed.map_err(|error| store_error("cannot list scans", &error))?;
@@ -196,7 +202,7 @@ impl Service {
 }
 
 /// The daily job. It takes the newest pages, those with expired images, and a day's share of the
-/// others.
+/// others, or all of them after a store was emptied.
 pub(crate) fn job() -> Job {
     Job::new(
         "card-images",
@@ -228,7 +234,8 @@ struct Round {
     /// The lost images and scans whose loss no operator has accepted.
     lost: usize,
     first_lost: Option<String>,
-    /// Whether the round takes every page.
+    began_ms: i64,
+    /// Whether the round takes every page, and has so far reached every site.
     is_complete: bool,
     /// Why some pages were left unfinished at a site, or at all of them.
     first_failure: Option<String>,
@@ -251,8 +258,12 @@ impl Round {
                 scan_pages(service).await.map_err(failed)?,
             ];
             let (total, cleared) = (kinds.iter().map(Vec::len).sum::<usize>(), self.cleared);
-            let mut due = BTreeSet::from_iter(kinds.map(|it| pages_of_day(it, rotation)).concat());
-            self.is_complete = due.len() == total;
+            let due = match service.has_emptied_store() {
+                true => kinds,
+                false => kinds.map(|it| pages_of_day(it, rotation)),
+            };
+            let mut due = BTreeSet::from_iter(due.concat());
+            (self.began_ms, self.is_complete) = (now, due.len() == total);
             let expiry = |view: &ReadView| Ok((image_cutoff(view)?, view.expired_since(cleared)?));
             let (cutoff, expired) = service.read_local(expiry).map_err(failed)?;
             due.extend(expired.iter().map(|it| it.get() / FILES_PER_PAGE));
@@ -261,9 +272,9 @@ impl Round {
         let Some(index) = self.pages.as_mut().and_then(Vec::pop) else {
             if self.first_failure.is_none() {
                 self.cleared = self.cutoff;
-                if self.is_complete {
-                    service.note_images_repaired();
-                }
+            }
+            if self.is_complete {
+                service.note_images_repaired(self.began_ms);
             }
             return match &self.first_lost {
                 None => self.first_failure.take().map_or(Ok(Outcome::Done), Err),
@@ -277,20 +288,21 @@ impl Round {
             .read_local(|view| Page::read(view, index))
             .map_err(failed)?;
         let (store, request) = (store(service).map_err(failed)?, Default::default());
-        let (found, lost) = match collect(store, index, page, &request).await {
+        let found = match collect(store, index, page, &request).await {
             Ok(collected) => collected,
             Err(error) if self.failed_pages == FAILED_PAGES_MAX => return Err(error.message),
             Err(error) => {
-                self.failed_pages += 1;
+                (self.failed_pages, self.is_complete) = (self.failed_pages + 1, false);
                 self.first_failure.get_or_insert(error.message);
                 return Ok(Outcome::More);
             }
         };
-        if let Some(site) = found.unreachable_sites.first() {
+        self.is_complete &= found.has_all_sites;
+        if let Some(site) = found.response.unreachable_sites.first() {
             let cause = format!("image store {site} failed to list or delete images");
             self.first_failure.get_or_insert(cause);
         }
-        let lost = report(service, lost).await;
+        let lost = report(service, found.lost).await;
         self.lost += lost.len();
         self.first_lost = self.first_lost.take().or(lost.into_iter().next());
         Ok(Outcome::More)
@@ -313,17 +325,25 @@ fn pages_of_day(mut all: Vec<u64>, rotation: Rotation) -> Vec<u64> {
     [all, newest].concat()
 }
 
-/// Also returns the names of the objects that are lost.
+struct Collected {
+    response: v1::CollectCardImagesResponse,
+    /// The names of the objects that no site has.
+    lost: Vec<String>,
+    /// Whether every site was listed. One that only refuses deletions still gets its copies.
+    has_all_sites: bool,
+}
+
 async fn collect(
     store: &Objects,
     index: u64,
     page: Page,
     request: &v1::CollectCardImagesRequest,
-) -> Result<(v1::CollectCardImagesResponse, Vec<String>), ErrorDetail> {
+) -> Result<Collected, ErrorDetail> {
     let failed = |error| store_error("cannot collect images", &error);
     let prefix = hour_of(index).map_or_else(|| page_prefix(index), attachments::hour_prefix);
     let listing = store.list(&prefix).await.map_err(failed)?;
     let mut response = v1::CollectCardImagesResponse::default();
+    let has_all_sites = listing.unreachable.is_empty();
     let mut failed_sites = BTreeSet::from_iter(listing.unreachable);
     for name in &listing.names {
         if page.is_orphan(name) {
@@ -356,7 +376,11 @@ async fn collect(
         }
     }
     response.damaged_cards.dedup();
-    Ok((response, lost))
+    Ok(Collected {
+        response,
+        lost,
+        has_all_sites,
+    })
 }
 
 /// Returns whether the image lacked a second copy.
@@ -365,6 +389,7 @@ async fn restore(
     name: &str,
     request: &v1::CollectCardImagesRequest,
 ) -> Result<bool, Error> {
+    // After a failure here, the read below reports the cause.
     if !request.verify && matches!(store.is_durable(name).await, Ok(true)) {
         Ok(false)
     } else if request.dry_run {

@@ -52,15 +52,17 @@ pub(crate) async fn change_members(
         }
         _ => Ok(String::new()),
     };
+    await_evidence(service, &change, EVIDENCE_WAIT.min(context.remaining() / 4)).await;
+    let unheard = service.unheard_voters(context.remaining() / 3).await;
     let judge = |status: &RaftStatus| {
         outbox.clone()?;
         if let (MemberChange::Add(_), Some(site)) = (&change, &site) {
             service.check_site(site)?;
         }
-        let judged = judge_change(service, status, &change, overridden)?;
-        with_links(service, status, &change, &judged, overridden)
+        let judged = judge_change(service, status, &change, &unheard, overridden)?;
+        let all = forecasts(service, status, &change, &unheard);
+        with_links(all, &change, &judged, overridden)
     };
-    await_evidence(service, &change, EVIDENCE_WAIT.min(context.remaining() / 4)).await;
     let within = context.remaining();
     let [before, during, after] = if request.dry_run {
         let status = service.consensus.confirmed_status(within).await;
@@ -97,8 +99,10 @@ fn forecasts(
     service: &Service,
     status: &RaftStatus,
     change: &MemberChange,
+    unheard: &BTreeSet<NodeId>,
 ) -> Option<[Forecast; 3]> {
-    let (table, now) = (&service.assessment(status)?.table, &status.voter_sets);
+    let table = service.assessment(status)?.table.without(unheard);
+    let now = &status.voter_sets;
     let wanted = match change {
         MemberChange::Voters { promote, demote } => status.voters_after(promote, demote),
         _ => now.last()?.clone(),
@@ -119,7 +123,9 @@ async fn await_evidence(service: &Service, change: &MemberChange, within: Durati
         let status = service.consensus.status();
         // A member that was just added has not answered yet.
         let is_new = |id| status.members.get(id).is_some_and(|it| it.acked.is_none());
-        let mut all = forecasts(service, &status, change).into_iter().flatten();
+        let mut all = forecasts(service, &status, change, &BTreeSet::new())
+            .into_iter()
+            .flatten();
         matches!(change, MemberChange::Voters { promote, .. } if promote.iter().any(is_new))
             || all.any(|it| it.verdict() == Verdict::Unknown)
     };
@@ -132,13 +138,12 @@ async fn await_evidence(service: &Service, change: &MemberChange, within: Durati
 /// after the change, or refuses one that would leave a loss to stop writes over a broken link. A
 /// promotion must be repeated until its links have been probed.
 fn with_links(
-    service: &Service,
-    status: &RaftStatus,
+    forecasts: Option<[Forecast; 3]>,
     change: &MemberChange,
     counted: &ChangeOfVoters,
     overridden: bool,
 ) -> Result<[String; 3], ErrorDetail> {
-    let Some(all) = forecasts(service, status, change) else {
+    let Some(all) = forecasts else {
         return Ok([&counted.before, &counted.during, &counted.after].map(ToString::to_string));
     };
     let fatal = |forecast, with_unknown| {
@@ -172,11 +177,20 @@ fn judge_change(
     service: &Service,
     status: &RaftStatus,
     change: &MemberChange,
+    unheard: &BTreeSet<NodeId>,
     overridden: bool,
 ) -> Result<ChangeOfVoters, ErrorDetail> {
     let topology = &service.facts.topology;
     let silent_after = topology.timing().election_max;
-    let status = &service.without_stalled_voters(status);
+    let mut status = service.without_stalled_voters(status);
+    for (_, seen) in status
+        .members
+        .iter_mut()
+        .filter(|it| unheard.contains(it.0))
+    {
+        seen.acked = None;
+    }
+    let status = &status;
     let halves = voters(status, silent_after);
     let judge = |wanted: &[_]| ChangeOfVoters::judge(topology.survival_goal(), &halves, wanted);
     if let MemberChange::Update(member) = change {

@@ -51,9 +51,10 @@ pub(crate) async fn get_overview(
     }
     if !request.lost_node_ids.is_empty() {
         let lost = request.lost_node_ids.iter().copied().map(NodeId).collect();
+        let unheard = service.unheard_voters(context.remaining() / 2).await;
         let assessment = service.assessment(&service.consensus.status());
         overview.loss = assessment.map(|it| v1::Loss {
-            stops: it.table.stops(&lost, None),
+            stops: it.table.without(&unheard).stops(&lost, None),
             ..Default::default()
         });
     }

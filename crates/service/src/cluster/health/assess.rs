@@ -72,7 +72,7 @@ impl Service {
             health.add(Check::IO_HUNG, plain(&hung.join(", ")));
         }
         for (name, error) in self.jobs.failing() {
-            health.add(Check::JOB_FAILING, format!("{name}: {error}"));
+            health.add_about(Check::JOB_FAILING, &[&name], format!("{name}: {error}"));
         }
         health
     }
@@ -210,7 +210,10 @@ impl Service {
                     .damage
                     .filter(|_| !self.is_alone_without_repository()),
             ),
-            (Check::BACKUP_STALE, status.stale),
+            (
+                Check::BACKUP_STALE,
+                status.stale.filter(|_| !self.awaits_new_repository()),
+            ),
             (Check::ARCHIVE_STALLED, status.stalled),
             (
                 Check::ACCESS_RESTORING,
@@ -259,12 +262,17 @@ impl Service {
         }
         for store in &own.image_stores {
             if let Some(cause) = failure(store.probe.as_ref()) {
-                health.add(
+                health.add_about(
                     Check::IMAGE_STORE_UNUSABLE,
+                    &[&store.site],
                     format!("{}: {cause}", store.site),
                 );
             } else if store.emptied_ms > 0 {
-                health.add(Check::IMAGE_STORE_EMPTIED, &store.site);
+                health.add_about(
+                    Check::IMAGE_STORE_EMPTIED,
+                    &[&store.site],
+                    store.site.clone(),
+                );
             }
         }
         if status.role != Role::Learner

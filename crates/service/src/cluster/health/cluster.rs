@@ -8,13 +8,14 @@ use std::time::Duration;
 use banyan_consensus::{MemberStatus, Role, Status};
 use banyan_domain::NodeId;
 use banyan_domain::cards::{CardView as _, MatchingMode};
-use banyan_wire::forecast::subject;
+use banyan_wire::forecast::{subject, word};
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, Forecast, SharedKey, Verdict};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::evidence::{State, failure, not_configured};
 use super::forecast::{Row, Standing, Table, describe};
-use super::stores::stores;
+use super::repository::is_elsewhere;
+use super::stores::{store_of, stores};
 use super::{Check, Health};
 use crate::Service;
 
@@ -24,6 +25,7 @@ const PROVINCE_SILENCE_MAX: Duration = Duration::from_secs(10);
 const REPORT_MARGIN: Duration = Duration::from_secs(1);
 /// When a site with many members fails in part, its links would otherwise fill the status.
 const LINKS_LISTED_MAX: usize = 20;
+const RESPONSE_POLL: Duration = Duration::from_millis(20);
 
 /// An assessment is reused for so many times its cost, which bounds the leader's work.
 const REUSE_FACTOR: u32 = 100;
@@ -68,6 +70,7 @@ impl Service {
         if status.role != Role::Leader {
             return None;
         }
+        // `read_local` logs a failure, after which the node cannot issue cards anyway.
         let mode = self.read_local(|view| view.matching_mode());
         let led_for = self.led_for();
         let is_able = |(id, seen): (&NodeId, &MemberStatus)| {
@@ -119,6 +122,24 @@ impl Service {
         let assessment = Arc::new(self.assess(table, key));
         self.findings().assessment = Some(Arc::clone(&assessment));
         Some(assessment)
+    }
+
+    /// A voter counts for an election timeout after it has stopped. So before a decision, this
+    /// waits for each one's next response, and returns those that give none.
+    pub(crate) async fn unheard_voters(&self, within: Duration) -> BTreeSet<NodeId> {
+        let (began, election_max) = (Instant::now(), self.facts.topology.timing().election_max);
+        loop {
+            let (waited, status) = (began.elapsed(), self.consensus.status());
+            let unheard = status.members.iter().filter(|(id, seen)| {
+                let is_in_doubt = |ago| (waited..election_max).contains(&ago);
+                **id != status.node && seen.votes && seen.acked.is_some_and(is_in_doubt)
+            });
+            let unheard = BTreeSet::from_iter(unheard.map(|it| *it.0));
+            if unheard.is_empty() || waited >= within {
+                return unheard;
+            }
+            sleep(RESPONSE_POLL).await;
+        }
     }
 
     fn table(&self, status: &Status, state: &State, key: &Key) -> Table {
@@ -218,25 +239,31 @@ fn check_links(table: &Table, health: &mut Health) {
         reporting(table).flat_map(|(_, from, it)| it.links.iter().map(move |link| (from, link)));
     let broken = links.filter_map(|(from, link)| {
         let (to, cause) = (NodeId(link.node_id), failure(link.probe.as_ref())?);
-        is_running(to).then(|| format!("{from} cannot reach {} ({cause})", table.name(to)))
+        is_running(to).then(|| (from, table.name(to), cause))
     });
     let mut broken = Vec::from_iter(broken);
-    if broken.len() > LINKS_LISTED_MAX {
-        let rest = broken.split_off(LINKS_LISTED_MAX).len();
-        broken.push(format!("{rest} more links"));
+    let rest = broken.split_off(broken.len().min(LINKS_LISTED_MAX)).len();
+    for (from, to, cause) in broken {
+        let detail = format!("{from} cannot reach {to} ({cause})");
+        health.add_about(Check::LINK_BROKEN, &[from, to], detail);
     }
-    for detail in broken {
-        health.add(Check::LINK_BROKEN, detail);
+    if rest > 0 {
+        health.add(Check::LINK_BROKEN, format!("{rest} more links"));
     }
 }
 
 fn check_stores(table: &Table, health: &mut Health) {
     for (_, reader, evidence) in reporting(table).filter(|it| is_voter(table, it.0)) {
         for store in stores(evidence).filter(|it| failure(it.probe.as_ref()).is_none()) {
-            let writers = store
-                .missing_node_ids
-                .iter()
-                .map(|it| table.name(NodeId(*it)));
+            // A voter with another `backup.url` reports that itself.
+            let is_expected = |writer: &NodeId| {
+                let theirs = table
+                    .evidence(*writer)
+                    .and_then(|it| store_of(it, &store.site));
+                !theirs.is_some_and(|it| is_elsewhere(store, it))
+            };
+            let writers = store.missing_node_ids.iter().copied().map(NodeId);
+            let writers = writers.filter(is_expected).map(|it| table.name(it));
             let writers = Vec::from_iter(writers).join(", ");
             if !writers.is_empty() {
                 let detail = format!(
@@ -304,8 +331,9 @@ fn check_forecast(forecast: &Forecast, health: &mut Health) {
             ClusterService::Backups if stop.certainty() == Certainty::Certain => {
                 health.add(Check::BACKUPS_STOPPED, &stop.cause);
             }
-            _ => health.add(
+            service => health.add_about(
                 Check::SERVICE_STOPPED,
+                &[&word(service.as_str_name())],
                 format!("{}: {}", subject(stop), stop.cause),
             ),
         }

@@ -68,10 +68,13 @@ pub struct Condition {
     pub check: Check,
     /// Names and figures for operators; may be empty.
     pub detail: String,
+    /// The two ends of a link, an image store's site, a job or a service; may be empty.
+    pub subjects: Vec<String>,
 }
 
 impl From<Condition> for v1::HealthCondition {
-    fn from(Condition { check, detail }: Condition) -> Self {
+    fn from(condition: Condition) -> Self {
+        let (check, detail) = (condition.check, condition.detail);
         let separator = if detail.is_empty() { "" } else { ": " };
         Self {
             name: check.name.to_owned(),
@@ -80,7 +83,7 @@ impl From<Condition> for v1::HealthCondition {
             runbook: check.runbook.to_owned(),
             detail,
             severity: severity(check.name, true).into(),
-            subjects: Vec::new(),
+            subjects: condition.subjects,
         }
     }
 }
@@ -123,7 +126,15 @@ impl Health {
     }
 
     pub(super) fn add(&mut self, check: Check, detail: impl Into<String>) {
-        let detail = detail.into();
-        self.conditions.push(Condition { check, detail });
+        self.add_about(check, &[], detail.into());
+    }
+
+    pub(super) fn add_about(&mut self, check: Check, subjects: &[&str], detail: String) {
+        let subjects = subjects.iter().map(|it| (*it).to_owned()).collect();
+        self.conditions.push(Condition {
+            check,
+            detail,
+            subjects,
+        });
     }
 }

@@ -11,12 +11,14 @@ use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use super::cluster::Assessment;
+use super::emptied::Repair;
 use super::links::Link;
 use crate::Service;
 
 /// The longest cause or detail that is kept from another node, in characters.
 const TEXT_CHARS_MAX: usize = 400;
 const CONDITIONS_MAX: usize = 64;
+const SUBJECTS_MAX: usize = 2;
 
 #[derive(Default)]
 pub(crate) struct Findings {
@@ -37,6 +39,7 @@ pub(super) struct State {
     pub(super) reports: BTreeMap<NodeId, Report>,
     pub(super) links: BTreeMap<NodeId, Link>,
     pub(super) assessment: Option<Arc<Assessment>>,
+    pub(super) repair: Option<Repair>,
 }
 
 /// The latest report of another member. It is kept when it grows old.
@@ -92,17 +95,6 @@ impl Service {
     pub(crate) fn detour(&self) -> Option<Member> {
         self.findings.detour.borrow().clone()
     }
-
-    /// Records that every image was copied to the stores that lacked it.
-    pub(crate) fn note_images_repaired(&self) {
-        let now = self.clock.now_ms();
-        self.findings().update(|it| {
-            it.images_repaired_ms = now;
-            it.image_stores
-                .iter_mut()
-                .for_each(|store| store.emptied_ms = 0);
-        });
-    }
 }
 
 pub(super) fn probe(result: Result<(), String>) -> Option<Probe> {
@@ -150,7 +142,7 @@ pub(super) fn sanitise(evidence: &mut Evidence, conditions: &mut Vec<HealthCondi
         .iter_mut()
         .chain(&mut evidence.repository)
     {
-        texts.extend([&mut store.site, &mut store.location]);
+        texts.extend([&mut store.site, &mut store.location, &mut store.url]);
         probes.push(&mut store.probe);
     }
     texts.extend(probes.into_iter().flatten().map(|it| &mut it.cause));
@@ -163,6 +155,8 @@ pub(super) fn sanitise(evidence: &mut Evidence, conditions: &mut Vec<HealthCondi
     }
     conditions.truncate(CONDITIONS_MAX);
     for it in conditions {
+        it.subjects.truncate(SUBJECTS_MAX);
+        texts.extend(&mut it.subjects);
         texts.extend([
             &mut it.name,
             &mut it.blocks,

@@ -103,6 +103,15 @@ impl Table {
         rows.filter(|(id, _)| self.votes(*id))
     }
 
+    /// This table with some members counted as down.
+    pub(crate) fn without(&self, down: &BTreeSet<NodeId>) -> Self {
+        let mut table = self.clone();
+        for (_, row) in table.rows.iter_mut().filter(|it| down.contains(it.0)) {
+            row.standing = Standing::Out;
+        }
+        table
+    }
+
     fn votes(&self, node: NodeId) -> bool {
         self.voter_sets.iter().any(|set| set.contains(&node))
     }

@@ -4,12 +4,14 @@
 mod assess;
 mod cluster;
 mod condition;
+mod emptied;
 mod evidence;
 pub(crate) mod files;
 pub(crate) mod forecast;
 pub(crate) mod links;
 mod observations;
 mod probe_objects;
+mod repository;
 pub(crate) mod stores;
 pub(crate) mod substitutes;
 

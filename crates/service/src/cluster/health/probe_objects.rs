@@ -16,8 +16,6 @@ const KEEP_MS: u64 = 20_000;
 const RENEWAL_MS: u64 = 600_000;
 /// A server that lacks conditional writes may answer with an error that the client retries.
 const CONDITIONAL_TIMEOUT: Duration = Duration::from_secs(2);
-/// Holds the time at which the store was found emptied, or zero after the repair.
-const EMPTIED: &str = "probes/emptied";
 
 /// The result of a voter's write.
 #[derive(Debug, PartialEq, Eq)]
@@ -104,28 +102,8 @@ async fn write_rarely(
     })
 }
 
-/// Returns when the store was last found emptied, or zero if it has been repaired since. The store
-/// itself keeps that time, so that it outlasts a restart of every voter.
-pub(super) async fn reconcile_emptied(
-    store: &Store,
-    known_ms: i64,
-    repaired_ms: i64,
-) -> Result<i64, Error> {
-    let stored_ms = read_time(store, EMPTIED).await?.unwrap_or(0);
-    let latest_ms = stored_ms.max(known_ms);
-    let emptied_ms = if latest_ms > repaired_ms {
-        latest_ms
-    } else {
-        0
-    };
-    if emptied_ms != stored_ms {
-        store.put(EMPTIED, &emptied_ms.to_be_bytes()).await?;
-    }
-    Ok(emptied_ms)
-}
-
 /// An object that this voter cannot decrypt reads as zero. Other probes report differing keys.
-async fn read_time(store: &Store, name: &str) -> Result<Option<i64>, Error> {
+pub(super) async fn read_time(store: &Store, name: &str) -> Result<Option<i64>, Error> {
     match store.get(name).await {
         Ok(content) => Ok(Some(content.try_into().map_or(0, i64::from_be_bytes))),
         Err(Error::Corrupt { .. }) => Ok(Some(0)),
@@ -136,7 +114,7 @@ async fn read_time(store: &Store, name: &str) -> Result<Option<i64>, Error> {
 
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "tests may block")]
-mod tests {
+pub(super) mod tests {
     use std::collections::BTreeSet;
 
     use banyan_objects::{Keys, Location};
@@ -146,7 +124,7 @@ mod tests {
 
     const NODE: NodeId = NodeId(1);
 
-    fn store() -> (Store, TempDir) {
+    pub(in crate::cluster::health) fn store() -> (Store, TempDir) {
         let root = tempfile::tempdir().unwrap();
         let key_file = root.path().join("key");
         std::fs::write(&key_file, "a".repeat(64)).unwrap();
@@ -177,22 +155,5 @@ mod tests {
         };
         let written = write_rarely(&store, NODE, last_ms, last_ms + 1).await;
         assert_eq!(written, Ok(expected));
-    }
-
-    #[tokio::test]
-    async fn an_emptied_store_is_remembered_until_a_later_repair() {
-        let (store, _root) = store();
-        let steps = [
-            ("nothing has happened", 0, 0, 0),
-            ("a voter finds it emptied", 50, 0, 50),
-            ("the voter has restarted", 0, 0, 50),
-            ("a repair ended earlier", 0, 40, 50),
-            ("a repair ends", 50, 60, 0),
-            ("the voters have restarted", 0, 0, 0),
-        ];
-        for (step, known_ms, repaired_ms, expected) in steps {
-            let emptied = reconcile_emptied(&store, known_ms, repaired_ms).await;
-            assert_eq!(emptied, Ok(expected), "{step}");
-        }
     }
 }

@@ -4,18 +4,20 @@
 //! reported. A directory that was never mounted passes every other test. No name is used again, so
 //! an old copy of the store cannot stand in for it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use banyan_backup::{Agent, is_in_production};
+use banyan_backup::is_in_production;
 use banyan_domain::NodeId;
 use banyan_objects::{Error, Objects, Store};
-use banyan_wire::v1::{Evidence, ProbeState, StoreProbe};
-use futures::future::join_all;
+use banyan_wire::v1::{Evidence, StoreProbe};
+use futures::future::{join, join_all};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::emptied::{self, repaired_ms};
 use super::evidence::{State, failure, not_configured, probe};
-use super::probe_objects::{object, reconcile_emptied, write};
+use super::probe_objects::{object, write};
+use super::repository::url_of;
 use crate::Service;
 use crate::cluster::jobs::{Job, Outcome, Placement, Run};
 
@@ -76,17 +78,35 @@ pub(super) fn wake_for(service: &Service, own: &Evidence, writer: NodeId, theirs
     }
 }
 
-/// The stores whose latest probe failed. One failure is not reported, since it is often a delay.
-type Failures = BTreeMap<String, u32>;
+/// What a job keeps between its probes.
+#[derive(Default)]
+struct Memory {
+    /// How often in a row each store has failed. One failure is not reported, since it is often a
+    /// delay.
+    failures: BTreeMap<String, u32>,
+    /// The image stores that must have a marker; `None` until it has been read from disk.
+    marked: Option<BTreeSet<String>>,
+}
+
+/// What a probe may do in a store, and what it expects there.
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Images {
+        is_marked: bool,
+    },
+    OwnRepository,
+    /// It does not exist yet, or is not known to be this cluster's. Nothing is written.
+    OtherRepository,
+}
 
 fn job(
     service: &Service,
     name: &str,
     signal: usize,
-    step: for<'a> fn(&'a mut Failures, Run<'a>) -> crate::cluster::jobs::Step<'a>,
+    step: for<'a> fn(&'a mut Memory, Run<'a>) -> crate::cluster::jobs::Step<'a>,
 ) -> Job {
     let findings = std::sync::Arc::clone(&service.findings);
-    Job::new(name, Placement::Voters, PERIOD, Failures::new, step)
+    Job::new(name, Placement::Voters, PERIOD, Memory::default, step)
         .first_after(Duration::ZERO)
         .retry_after(RETRY)
         .with_own_condition()
@@ -116,13 +136,13 @@ pub(crate) fn jobs(service: &Service) -> Vec<Job> {
         });
     });
     let images = images.map(|_| {
-        job(service, "image-stores", 0, |failures, run| {
-            Box::pin(prove_images(run.service, failures))
+        job(service, "image-stores", 0, |memory, run| {
+            Box::pin(prove_images(run.service, memory))
         })
     });
     let repository = service.backups.as_ref().map(|_| {
-        job(service, "repository", 1, |failures, run| {
-            Box::pin(prove_repository(run.service, failures))
+        job(service, "repository", 1, |memory, run| {
+            Box::pin(prove_repository(run.service, memory))
         })
     });
     let guard = service
@@ -163,48 +183,85 @@ async fn avoid_production(service: &Service) -> Result<Outcome, String> {
     result
 }
 
-async fn prove_images(service: &Service, failures: &mut Failures) -> Result<Outcome, String> {
+async fn prove_images(service: &Service, memory: &mut Memory) -> Result<Outcome, String> {
     let stores = service
         .images
         .as_deref()
         .map(Objects::stores)
         .unwrap_or_default();
-    let proofs = stores.iter().map(|(site, store)| async move {
-        let proof = timeout(TIMEOUT, prove(service, site, store, true)).await;
-        (site, proof.unwrap_or_else(|_| Err("no response".into())))
+    let mut marked = match &memory.marked {
+        Some(known) => known.clone(),
+        None => emptied::marked_sites(service).await,
+    };
+    memory.marked = Some(marked.clone());
+    let proofs = stores.iter().map(|(site, store)| {
+        let is_marked = marked.contains(site);
+        let has_failed = memory.failures.get(site).is_some_and(|it| *it > 0);
+        let proof = timeout(
+            TIMEOUT,
+            prove(service, site, store, Kind::Images { is_marked }),
+        );
+        let is_readable = timeout(TIMEOUT, async move {
+            has_failed && emptied::is_intact(store).await
+        });
+        join(proof, is_readable)
     });
+    let proofs = join_all(proofs).await;
     let mut result = Ok(Outcome::Done);
-    for (site, proof) in join_all(proofs).await {
-        result = result.and(publish(service, site, proof, failures));
+    for ((site, _), (proof, is_readable)) in stores.iter().zip(proofs) {
+        let proof = proof.unwrap_or_else(|_| Err("no response".into()));
+        marked.extend(proof.is_ok().then(|| site.clone()));
+        result = result.and(publish(
+            service,
+            site,
+            proof,
+            is_readable == Ok(true),
+            memory,
+        ));
     }
     exclude_unshared(service);
+    if memory.marked.as_ref() != Some(&marked) {
+        let saved = emptied::save_marked_sites(service, marked.clone()).await;
+        saved.map_err(|error| format!("cannot record the image stores in use: {error}"))?;
+        memory.marked = Some(marked);
+    }
     result
 }
 
-async fn prove_repository(service: &Service, failures: &mut Failures) -> Result<Outcome, String> {
+async fn prove_repository(service: &Service, memory: &mut Memory) -> Result<Outcome, String> {
     let Some(agent) = &service.backups else {
         return Ok(Outcome::Idle);
     };
     let proof = async {
-        match agent.open_for_probe().await.map_err(|it| it.to_string())? {
-            Some(it) => prove(service, "", &it.store, it.is_own).await,
-            None => Ok(StoreProbe {
+        let Some(opened) = agent.open_for_probe().await.map_err(|it| it.to_string())? else {
+            return Ok(StoreProbe {
                 probe: not_configured(),
                 ..Default::default()
-            }),
-        }
+            });
+        };
+        let kind = match opened.is_own {
+            true => Kind::OwnRepository,
+            false => Kind::OtherRepository,
+        };
+        let proof = prove(service, "", &opened.store, kind).await?;
+        let url = agent.target_in_use().as_ref().map(url_of);
+        Ok(StoreProbe {
+            url: url.unwrap_or_default(),
+            ..proof
+        })
     };
     let proof = timeout(TIMEOUT, Box::pin(proof)).await;
     let proof = proof.unwrap_or_else(|_| Err("no response".into()));
-    publish(service, "", proof, failures)
+    publish(service, "", proof, false, memory)
 }
 
 async fn prove(
     service: &Service,
     site: &str,
     store: &Store,
-    may_write: bool,
+    kind: Kind,
 ) -> Result<StoreProbe, String> {
+    let may_write = kind != Kind::OtherRepository;
     let before = store_of(&service.evidence(), site)
         .cloned()
         .unwrap_or_default();
@@ -220,14 +277,15 @@ async fn prove(
         let written = write(store, service.facts.id, before.written_ms, now).await;
         let written = written.map_err(cause)?;
         proof.written_ms = written.time_ms;
-        if !site.is_empty() {
+        if let Kind::Images { is_marked } = kind {
             let known = if written.has_vanished {
                 now
             } else {
                 before.emptied_ms
             };
             let repaired = repaired_ms(&service.findings());
-            let emptied = reconcile_emptied(store, known, repaired).await;
+            let missing = if is_marked { now } else { 0 };
+            let emptied = emptied::reconcile(store, known, missing, repaired).await;
             proof.emptied_ms = emptied.map_err(cause)?;
         }
     }
@@ -263,20 +321,14 @@ fn writers(state: &State, site: &str) -> Vec<(NodeId, i64)> {
     written.map(|(node, it)| (node, it.written_ms)).collect()
 }
 
-/// When any voter last finished a complete repair of the images, as far as this one knows.
-fn repaired_ms(state: &State) -> i64 {
-    let reported = state.reports.values();
-    let reported = reported.map(|report| report.evidence.images_repaired_ms);
-    reported.fold(state.own.images_repaired_ms, i64::max)
-}
-
 fn publish(
     service: &Service,
     site: &str,
     proof: Result<StoreProbe, String>,
-    failures: &mut Failures,
+    is_readable: bool,
+    memory: &mut Memory,
 ) -> Result<Outcome, String> {
-    let count = failures.entry(site.to_owned()).or_default();
+    let count = memory.failures.entry(site.to_owned()).or_default();
     *count = if proof.is_ok() {
         0
     } else {
@@ -291,7 +343,9 @@ fn publish(
         };
         match &proof {
             Ok(proof) => store.clone_from(proof),
-            Err(cause) if *count > 1 => store.probe = probe(Err(cause.clone())),
+            Err(cause) if *count > 1 => {
+                (store.probe, store.is_read_only) = (probe(Err(cause.clone())), is_readable);
+            }
             Err(_) => {}
         }
         if store.emptied_ms <= repaired {
@@ -355,64 +409,4 @@ fn is_proof_pending(service: &Service) -> bool {
         let may_look = !theirs.is_empty() || reports.iter().any(Option::is_none);
         may_look && !theirs.iter().any(|it| has_looked(it, status.node))
     })
-}
-
-impl Service {
-    /// Whether a voter could take a backup, as far as it has reported.
-    pub(crate) fn may_back_up(&self, node: NodeId) -> bool {
-        let state = self.findings();
-        let evidence = match node == self.facts.id {
-            true => Some(&state.own),
-            false => state.recent(node).map(|it| &it.evidence),
-        };
-        evidence
-            .and_then(|it| it.repository.as_ref())
-            .is_none_or(|it| {
-                let is_apart = it.read_node_ids.is_empty()
-                    && !(it.missing_node_ids.is_empty() && it.unreadable_node_ids.is_empty());
-                it.probe != not_configured() && failure(it.probe.as_ref()).is_none() && !is_apart
-            })
-    }
-
-    /// Whether this voter cannot use the repository while another one can. What it finds there
-    /// then says nothing about the backups.
-    pub(super) fn is_alone_without_repository(&self) -> bool {
-        let state = self.findings();
-        let is_in = |evidence: &Evidence, state| {
-            let probe = evidence
-                .repository
-                .as_ref()
-                .and_then(|it| it.probe.as_ref());
-            probe.is_some_and(|it| it.state() == state)
-        };
-        let mut others = state.reports.values().filter(|it| it.is_recent());
-        is_in(&state.own, ProbeState::Fails)
-            && others.any(|it| is_in(&it.evidence, ProbeState::Works))
-    }
-
-    /// Whether this voter has a repository, or another one reports that it can use one.
-    pub(super) fn knows_of_repository(&self) -> bool {
-        if self
-            .backups
-            .as_deref()
-            .and_then(Agent::target_in_use)
-            .is_some()
-        {
-            return true;
-        }
-        let state = self.findings();
-        let others = state.reports.values().filter(|it| it.is_recent());
-        let mut probes = others.filter_map(|it| it.evidence.repository.as_ref()?.probe.as_ref());
-        probes.any(|it| it.state() == ProbeState::Works)
-    }
-
-    /// Why this voter cannot use the cluster's repository.
-    pub(super) fn repository_fault(&self, own: &Evidence) -> Option<String> {
-        let probe = own.repository.as_ref()?.probe.as_ref();
-        if self.backups.is_none() && !self.test_copy && self.consensus.facts().repository.is_some()
-        {
-            return Some("its configuration has no [backup] section".into());
-        }
-        failure(probe).map(str::to_owned)
-    }
 }

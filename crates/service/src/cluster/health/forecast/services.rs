@@ -4,6 +4,7 @@ use banyan_domain::NodeId;
 use banyan_wire::v1::{Certainty, ClusterService, Evidence, Probe, ProbeState, Stop, StoreProbe};
 
 use super::{Outage, Standing, Works, join, stop};
+use crate::cluster::health::repository::is_elsewhere;
 use crate::cluster::health::stores::{store_of, unshared};
 
 /// Each image is stored at so many sites.
@@ -83,7 +84,11 @@ impl Outage<'_> {
             .evidence(writer)
             .and_then(|it| store_of(it, site));
         let (id, location) = (writer.get(), &store.location);
-        if store.missing_node_ids.contains(&id) {
+        let is_missing = store.missing_node_ids.contains(&id);
+        if is_missing && written.is_some_and(|it| is_elsewhere(store, it)) {
+            // The voter would take its backups in the repository that it was given.
+            Ok(())
+        } else if is_missing {
             Err(format!(
                 "{name} does not find what {other} wrote to {} ({location})",
                 place()
@@ -119,7 +124,9 @@ impl Outage<'_> {
             works && self.unshared(*it, site).is_none()
         });
         let writer = keeper.unwrap_or(self.table.leader);
-        self.store(node, site, writer)?;
+        if self.lost_site == Some(site) || !store(node).is_some_and(|it| it.is_read_only) {
+            self.store(node, site, writer)?;
+        }
         if let Some(cause) = self.unshared(node, site).filter(|_| node != writer) {
             return Err(cause);
         }

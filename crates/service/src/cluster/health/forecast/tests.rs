@@ -1,5 +1,6 @@
 //! Missing evidence and wording. The simulation and the node tests compare forecasts with outages.
 
+use banyan_wire::v1::StoreProbe;
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use super::*;
@@ -109,4 +110,22 @@ fn a_voter_without_a_majority_or_the_matcher_is_a_worse_leader() {
     Arc::make_mut(row(&mut table, 5).evidence.as_mut().unwrap()).matcher =
         probe(Err("down".into()));
     assert_eq!(table.worse_leaders(), [2, 5].map(NodeId).into());
+}
+
+#[test]
+fn a_voter_with_another_backup_url_counts_and_one_with_another_mount_does_not() {
+    for (url, expected) in [("new", Verdict::Held), ("old", Verdict::NotHeld)] {
+        let mut table = table(&["a", "b", "c"]);
+        for node in 1..=3 {
+            let evidence = Arc::make_mut(row(&mut table, node).evidence.as_mut().unwrap());
+            evidence.repository = Some(StoreProbe {
+                probe: probe(Ok(())),
+                url: if node == 3 { "old" } else { url }.into(),
+                written_ms: (node == 3).into(),
+                missing_node_ids: Vec::from_iter((node != 3).then_some(3)),
+                ..Default::default()
+            });
+        }
+        assert_eq!(table.forecast().verdict(), expected, "{url}");
+    }
 }
