@@ -109,7 +109,12 @@ impl Refusals {
         let code = error
             .known_code()
             .filter(|code| code.kind() == Kind::Denied || discloses(*code))?;
-        let view = self.parts.view().ok()?;
+        let unrecorded = |cause: &dyn std::fmt::Display| {
+            tracing::error!(method, %cause, "cannot record a refused request");
+        };
+        let view = self.parts.view();
+        let view = view.inspect_err(|it| unrecorded(&it.message)).ok()?;
+        // A refusal is better recorded without its organisation, person or purpose than not at all.
         let officer = view
             .entry(EntryKind::Officer, &actor.principal)
             .ok()
@@ -127,7 +132,8 @@ impl Refusals {
             person.iter().map(|it| it.person).collect(),
         );
         let (organisation, now) = (organisation.unwrap_or_default(), self.parts.clock.now_ms());
-        let (record, _) = access.stored(&view, actor, organisation, now).ok()?;
+        let stored = access.stored(&view, actor, organisation, now);
+        let (record, _) = stored.inspect_err(|it| unrecorded(it)).ok()?;
         let record = StoredAccess {
             outcome: code.label().to_owned(),
             released: Vec::new(),

@@ -186,6 +186,7 @@ async fn prune_once(
     let oldest = chains
         .blocking(move |stores| Ok(stores.journal.read_access(next, 1)?.pop()))
         .await?;
+    // Only a gauge needs its time. The record is counted, and shipped, as it is.
     let oldest = oldest.and_then(|record| StoredAccess::decode(record.bytes).ok());
     let metrics = &service.metrics.access;
     metrics

@@ -284,6 +284,7 @@ fn load(service: &Service, now_ms: i64) -> Timeline {
             ..event(&kind, &subject, began, ended)
         });
     let mut timeline = Timeline(events.collect());
+    // Without the file, the node has not run before.
     if let Ok(modified) = fs::metadata(directory.join(FILE)).and_then(|it| it.modified())
         && let Ok(alive) = modified.duration_since(UNIX_EPOCH)
     {
@@ -337,6 +338,7 @@ pub(super) async fn list(service: &Service, context: &CallContext) -> Vec<Cluste
             }
         }
         let voters = calls.len() + 1;
+        // A voter that does not respond adds no events, but still counts among `voters`.
         for reply in join_all(calls).await.into_iter().flatten() {
             let overview = reply.answer.and_then(GetOverviewRequest::response);
             events.extend(overview.unwrap_or_default().events);

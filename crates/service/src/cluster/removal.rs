@@ -67,5 +67,6 @@ async fn open_items(service: &Service, context: &CallContext, member: &Member) -
     };
     let credential = context.caller.certificate.clone();
     let reply = service.consensus.forward(member, credential, call, within);
+    // The caller reports a member that does not respond.
     Some(GetOverviewRequest::response(reply.await.ok()?.answer?)?.outbox_open_items)
 }

@@ -225,8 +225,9 @@ fn can_set(service: &Service) -> bool {
         && features(service).is_some_and(|it| it.level >= FeatureLevel::RELEASE_0_2)
 }
 
+/// `None` after a logged failure, which neither sets the time nor waives its check.
 fn features(service: &Service) -> Option<Features> {
-    service.view().ok()?.features().ok()
+    service.read_local(|view| view.features()).ok()
 }
 
 fn refusal(rule: String) -> ErrorDetail {

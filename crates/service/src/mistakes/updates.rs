@@ -16,8 +16,12 @@ impl Service {
     /// Whether the cluster's feature level gives updates an id. Not part of the stable API.
     #[must_use]
     pub fn has_undoable_updates(&self) -> bool {
-        let features = self.read_local(|view| view.features());
-        features.is_ok_and(|it| Feature::UndoableUpdates.is_on(it))
+        self.enables(Feature::UndoableUpdates)
+    }
+
+    /// The same for a write, which must not go ahead without its id if the level cannot be read.
+    pub(crate) fn gives_updates_ids(&self) -> Result<bool, v1::ErrorDetail> {
+        self.read_local(|view| Ok(Feature::UndoableUpdates.is_on(view.features()?)))
     }
 }
 

@@ -58,6 +58,7 @@ impl Drain {
         if matches!(sent, Ok(Outcome::More)) || service.is_relaying() {
             return sent;
         }
+        // If more work follows, the next step repeats a failed delivery and reports it.
         match self.reconcile(service, requested).await? {
             Outcome::More => Ok(Outcome::More),
             _ => sent,
@@ -135,6 +136,7 @@ impl Drain {
                 .reach(consensus.barrier(BARRIER_WAIT).await?, BARRIER_WAIT)
                 .await
         };
+        // The next step tries again, and the node's conditions say why it cannot now.
         if require_writable(service).is_err() || current.await.is_err() {
             return Ok(Outcome::Idle);
         }

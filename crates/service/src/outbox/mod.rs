@@ -33,6 +33,7 @@ impl Service {
     /// The counts of the items that an actor may see, or of all items.
     #[must_use]
     pub fn outbox_status(&self, actor: Option<&Actor>) -> v1::OutboxStatus {
+        // After a logged failure, the actor sees no item.
         let units = actor.and_then(|_| self.units().ok());
         let visible =
             |area| actor.is_none_or(|actor| units.iter().any(|it| sees(it.list(), actor, area)));

@@ -45,6 +45,7 @@ impl Queue {
         let outbox = Outbox::open(Disk(stores.outbox().clone()), OPEN_ITEMS_MAX)
             .map_err(|error| detail(stores, error));
         Self {
+            // The error is kept, and every use of the outbox returns it.
             summary: Mutex::new(outbox.as_ref().map(Outbox::summary).unwrap_or_default()),
             outbox: outbox.map(|it| Arc::new(it.into())),
         }

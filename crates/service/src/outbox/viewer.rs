@@ -40,6 +40,7 @@ pub(super) fn may_be_undone(
 
 /// The log index of an item's outcome, if it belongs to this incarnation of the cluster.
 pub(super) fn decided_at(service: &Service, item: &Item) -> Option<u64> {
+    // An item that was refused without reaching the log has no token.
     let token = Token::decode(&item.stored.outcome.as_ref()?.token).ok()?;
     (token.incarnation == service.consensus.incarnation()).then_some(token.position.index)
 }

@@ -95,6 +95,7 @@ impl LongWork {
     /// Waits for the work that is running or queued, and lets no more begin. Call it before the
     /// runtime shuts down: a task that returns from long work afterwards panics at its next timer.
     pub async fn close(&self) {
+        // A closed semaphore lets no work begin either.
         if let Ok(all) = self.threads.acquire_many(self.share as u32 + 1).await {
             all.forget();
         }

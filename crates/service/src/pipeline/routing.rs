@@ -92,6 +92,7 @@ fn needs_current_data(method: &Method) -> bool {
 /// Whether the leader accepts this caller through this node.
 fn is_trusted(service: &Service, context: &CallContext) -> bool {
     let units = service.units();
+    // After a logged failure, the caller is referred to the leader instead.
     units.is_ok_and(|it| speaks_for(service, it.list(), service.facts.id, context.actor()))
 }
 

@@ -142,7 +142,7 @@ impl Run<'_> {
             return Ok(());
         };
         drop(service.open_latest(context).await?);
-        if !service.has_undoable_updates() {
+        if !service.gives_updates_ids()? {
             return Ok(());
         }
         let (units, mut kept, mut steps) = (service.units()?, BTreeSet::new(), Vec::new());

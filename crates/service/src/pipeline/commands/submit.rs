@@ -124,8 +124,10 @@ pub(crate) async fn submit_batch(
     let actor = service.recorded_actor(context)?;
     let salts = service.salts(submissions.len());
     let units = service.units()?;
+    // `prepare_import` refuses every submission if the id is invalid.
     let update = parse_import(&request.import_id).ok().flatten();
-    let update = update.filter(|_| service.has_undoable_updates());
+    let has_ids = update.is_some() && service.gives_updates_ids()?;
+    let update = update.filter(|_| has_ids);
     let parse = || {
         let prepared = prepare_import(units.list(), &actor, submissions, salts, &request.import_id);
         Vec::from_iter(prepared.map(|it| it?.undoing(units.list(), update)))

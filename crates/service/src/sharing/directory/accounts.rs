@@ -31,6 +31,8 @@ fn exceeds_entry() -> ErrorDetail {
 }
 
 impl ServiceParts {
+    /// Reads this node's state. A failure is logged, and damage is reported for repair. So a caller
+    /// that only labels or offers something may fall back to a default; one that decides may not.
     pub(crate) fn read_local<T>(
         &self,
         read: impl FnOnce(&ReadView) -> Result<T, ViewFault>,
@@ -60,14 +62,16 @@ impl Service {
         Ok((entry.id, role))
     }
 
-    /// An officer's office code, if the directory has one.
+    /// An officer's office code, if the directory has one and can be read.
     #[must_use]
     pub fn office_of(&self, officer: &Principal) -> Option<String> {
-        let standing = self.standings.of(&self.view().ok()?, officer).ok()?;
+        let standing = self.standings.of(&self.view().ok()?, officer);
+        let standing = standing.map_err(|fault| errors::view_detail(&self.stores.fault(), fault));
+        let standing = standing.ok()?;
         standing.office.map(|it| it.to_string())
     }
 
-    /// Whether the directory lists an officer in this organisation.
+    /// Whether the directory lists an officer in this organisation. False if it cannot be read.
     #[must_use]
     pub fn belongs_to(&self, actor: &Actor, organisation: &str) -> bool {
         let standing = self.standing_of(actor);
@@ -156,7 +160,8 @@ impl Service {
         Ok(refusal)
     }
 
-    /// The refusal that every call of this officer gets, if there is one.
+    /// The refusal that every call of this officer gets, if there is one. If the directory cannot
+    /// be read, each call fails with that error instead.
     #[must_use]
     pub fn account_refusal(&self, actor: &Actor) -> Option<ErrorDetail> {
         self.refusal(actor, &self.standing_of(actor).ok()?).ok()?

@@ -245,6 +245,7 @@ impl Service {
         };
         let within = LEADER_TIMEOUT.min(context.remaining() / 2);
         let reply = self.consensus.ship(&leader, request, within).await;
+        // Without the leader's count, the node grants only its own share of the quota.
         let charged = reply.ok().and_then(|it| it.charged);
         if charged.is_none() && within == LEADER_TIMEOUT {
             failed.store(self.clock.now_ms(), Ordering::Relaxed);

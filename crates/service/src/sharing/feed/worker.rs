@@ -102,6 +102,7 @@ pub(super) async fn run(
             }
             Ok(Step::Sent(sequence, Err(failure))) => {
                 worker.service.metrics.webhooks.failures.inc();
+                // If parking fails, the event stays first, and is reported and retried below.
                 if let Ok(true) = Box::pin(worker.give_way(sequence, &failure)).await {
                     continue;
                 }
@@ -304,6 +305,7 @@ impl Worker {
 
     /// Sleeps, unless the subscriber skips or retries an event meanwhile.
     async fn wait(&self, delay: Duration) {
+        // A failed read at most ends the wait early.
         let requests = || {
             let stored = self
                 .service
