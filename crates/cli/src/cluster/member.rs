@@ -13,11 +13,15 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::leader::leader_status;
+use super::observe::await_move;
 use super::pki::read_topology;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
 use crate::shell::session::{Session, Usual};
+
+/// The longest wait for the members to reach a moved node at its new address.
+const MOVE_WAIT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -212,6 +216,13 @@ pub(crate) async fn run(global: &Global, command: &Command) -> Result<Exit, Fail
             after: answer.after,
             outbox_warning: answer.outbox_warning,
         });
+    }
+    let moved = Vec::from_iter(steps.iter().flat_map(|it| it.nodes.clone()));
+    // The leader judged the change by probes of the old address.
+    if let (Command::Update(_), false, Some(last)) = (command, how.dry_run, steps.last_mut())
+        && let Some(now) = await_move(&session.client, &session.nodes, &moved, MOVE_WAIT).await
+    {
+        last.after = now;
     }
     let shape = Shape {
         dry_run: how.dry_run,

@@ -1,15 +1,19 @@
 //! `banyan cluster`: forms and inspects clusters, and runs one on this machine.
 
 pub(crate) mod backup;
+mod causes;
 pub(super) mod check;
 pub(crate) mod deploy;
 pub(crate) mod digest;
 pub(crate) mod drill;
+mod findings;
 pub(super) mod init;
 pub(crate) mod job;
 pub(crate) mod key;
 pub(crate) mod leader;
 pub(crate) mod member;
+mod observe;
+mod outlook;
 pub(crate) mod pki;
 pub(crate) mod recover;
 pub(super) mod report;

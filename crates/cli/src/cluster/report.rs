@@ -97,15 +97,9 @@ pub(super) async fn run(global: &Global, arguments: &Report) -> Result<Exit, Fai
         nodes: nodes.len(),
         missing: Vec::new(),
     };
-    let statuses = access::status_of_all(
-        &client,
-        &Vec::from_iter(nodes.iter().map(|it| it.name().to_owned())),
-    )
-    .await;
-    files.push((
-        "status.json".into(),
-        format!("{:#}\n", super::status::to_json(&statuses)),
-    ));
+    let names = Vec::from_iter(nodes.iter().map(|it| it.name().to_owned()));
+    let status = super::status::to_json(&client, &names).await;
+    files.push(("status.json".into(), format!("{status:#}\n")));
     for (node, parts) in nodes.iter().map(|it| it.name()).zip(collected.await) {
         for (file, part) in parts {
             match part {

@@ -1,15 +1,19 @@
 //! `banyan cluster status`: what every node says of itself.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
+use banyan_client::Client;
 use banyan_operator::cluster::access;
 use banyan_wire::conditions::severity_of;
-use banyan_wire::forecast::{effect, evidence_json, forecast_json, is_promised, word};
+use banyan_wire::forecast::{evidence_json, forecast_json, word};
 use banyan_wire::v1;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::causes::fold;
+use super::findings::{findings, lines, names};
+use super::observe::{Observation, confirmed_leader, has, observe};
+use super::outlook::Outlook;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
@@ -38,7 +42,10 @@ pub(crate) struct Shape {
     #[serde(skip_serializing_if = "Option::is_none")]
     forecast: Option<serde_json::Value>,
     #[serde(skip)]
-    forecast_lines: Vec<String>,
+    outlook: Outlook,
+    /// The causes, and then the other conditions.
+    #[serde(skip)]
+    notes: Vec<String>,
     nodes: Vec<Node>,
 }
 
@@ -108,65 +115,16 @@ fn reported(member: &v1::MemberStatus) -> Vec<Condition> {
     conditions(&member.conditions, member.membership == "voter")
 }
 
-/// The members of which only the leader knows.
-pub(super) fn unanswered_members<'a>(
-    leader: &'a v1::StatusResponse,
-    answered: &[&v1::StatusResponse],
-) -> Vec<&'a v1::MemberStatus> {
-    let has_answered = |id| answered.iter().any(|it| it.node_id == id);
-    leader
-        .members
-        .iter()
-        .filter(|it| !has_answered(it.node_id))
-        .collect()
-}
-
-/// What each loss would stop. A broken site can cut off dozens of provinces, so the list is bounded.
-pub(super) fn forecast_lines(forecast: &v1::Forecast) -> Vec<String> {
-    let (mut lines, mut harmless) = (Vec::new(), Vec::new());
-    for loss in &forecast.losses {
-        // What is neither checked nor part of the goal would seem to contradict the verdict.
-        let stops =
-            Vec::from_iter(loss.stops.iter().filter(|stop| {
-                stop.certainty() != v1::Certainty::Unknown || is_promised(loss, stop)
-            }));
-        let listed = stops.iter().take(STOPS_LISTED_MAX);
-        lines.extend(listed.map(|stop| format!("losing {} {}", loss.lost, effect(stop))));
-        match stops.len() {
-            0 if loss.stops.is_empty() => harmless.push(loss.lost.as_str()),
-            0..=STOPS_LISTED_MAX => {}
-            all => lines.push(format!(
-                "losing {} has {} more effects; see --json",
-                loss.lost,
-                all - STOPS_LISTED_MAX
-            )),
-        }
-    }
-    let writes_work = forecast
-        .now
-        .iter()
-        .all(|it| it.service() != v1::ClusterService::Writes);
-    if !harmless.is_empty() && writes_work {
-        lines.push(format!(
-            "the rest of the cluster keeps working if any one of these is lost: {}",
-            harmless.join(", ")
-        ));
-    }
-    lines
-}
-
-const STOPS_LISTED_MAX: usize = 8;
-
 /// The longest wait for the first probes after a start.
 const EVIDENCE_WAIT: Duration = Duration::from_secs(3);
 /// Of a node that runs and is no member.
 const NO_MEMBER: &str = "none";
+const NOT_QUERIED: &str = "not queried: no endpoint in the contexts file";
 
-/// What `cluster status --json` prints.
-pub(super) fn to_json(
-    answers: &BTreeMap<String, Result<v1::StatusResponse, String>>,
-) -> serde_json::Value {
-    serde_json::json!(shape_of(answers, true))
+/// What `cluster status --json` prints about these nodes.
+pub(super) async fn to_json(client: &Client, nodes: &[String]) -> serde_json::Value {
+    let seen = observe(client, nodes, EVIDENCE_WAIT).await;
+    serde_json::json!(shape_of(&seen, true))
 }
 
 pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
@@ -175,16 +133,16 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
         Some(node) => vec![node.clone()],
         None => session.nodes.clone(),
     };
-    let answers = super::check::await_evidence(&session, &nodes, EVIDENCE_WAIT).await;
-    if answers.values().all(Result::is_err) {
+    let seen = observe(&session.client, &nodes, EVIDENCE_WAIT).await;
+    if seen.nodes().is_empty() {
         super::leader::unanswered(&session, &nodes).await?;
     }
     // Who asks one node only wants to know of that one.
-    let mut shape = shape_of(&answers, session.node.is_none());
+    let mut shape = shape_of(&seen, session.node.is_none());
     if let Some(named) = shape
         .unconfirmed_leader
         .clone()
-        .filter(|it| !answers.contains_key(it))
+        .filter(|it| !seen.answers.contains_key(it))
         && let Ok(read) = session.client.status(&named).await
     {
         shape.unconfirmed_leader = None;
@@ -203,31 +161,14 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-fn has(status: &v1::StatusResponse, condition: &str) -> bool {
-    status.conditions.iter().any(|it| it.name == condition)
-}
-
-/// The node that says itself that it leads, and that a majority answers it.
-pub(super) fn confirmed_leader<'a>(
-    nodes: &[&'a v1::StatusResponse],
-) -> Option<&'a v1::StatusResponse> {
-    let leader = access::leader(nodes.iter().copied())?;
-    let is_deposed = nodes
-        .iter()
-        .any(|it| it.leader_id != 0 && it.term > leader.term);
-    (!is_deposed && !has(leader, "no_quorum")).then_some(leader)
-}
-
 fn last_backup(nodes: &[&v1::StatusResponse]) -> Option<String> {
     banyan_wire::json::timestamp(nodes.iter().map(|it| it.last_backup_ms).max()?)
 }
 
 /// `None` if no node has a repository.
 pub(super) fn backup_line(nodes: &[&v1::StatusResponse]) -> Option<String> {
-    let url = nodes
-        .iter()
-        .map(|it| &it.backup_repository)
-        .find(|it| !it.is_empty())?;
+    let voters = nodes.iter().filter(|it| !it.backup_repository.is_empty());
+    let url = &voters.max_by_key(|it| it.last_backup_ms)?.backup_repository;
     Some(format!(
         "newest restorable backup in {url}: {}",
         last_backup(nodes)
@@ -239,14 +180,8 @@ pub(super) fn backup_line(nodes: &[&v1::StatusResponse]) -> Option<String> {
     ))
 }
 
-fn shape_of(
-    answers: &BTreeMap<String, Result<v1::StatusResponse, String>>,
-    all_members: bool,
-) -> Shape {
-    let answered: Vec<&v1::StatusResponse> = answers
-        .values()
-        .filter_map(|answer| answer.as_ref().ok())
-        .collect();
+fn shape_of(seen: &Observation, all_members: bool) -> Shape {
+    let (answers, answered) = (&seen.answers, seen.nodes());
     let furthest = answered
         .iter()
         .map(|status| status.committed_index.max(status.applied_index))
@@ -308,13 +243,22 @@ fn shape_of(
                 .iter()
                 .any(|status| status.node_id == member.node_id)
     };
-    let not_asked = members
-        .iter()
-        .filter(|member| all_members && !asked(member));
-    nodes.extend(not_asked.map(|member| Node {
+    let not_asked = Vec::from_iter(
+        members
+            .iter()
+            .filter(|member| all_members && !asked(member)),
+    );
+    let mut all = findings(seen, all_members);
+    let mut notes = Vec::from_iter(fold(seen, &mut all).iter().map(|it| format!("cause: {it}")));
+    notes.extend(lines(&all));
+    if !not_asked.is_empty() {
+        let nodes = Vec::from_iter(not_asked.iter().map(|it| &it.node));
+        notes.push(format!("{}: {NOT_QUERIED}", names(&nodes)));
+    }
+    nodes.extend(not_asked.into_iter().map(|member| Node {
         node: member.node.clone(),
         answers: false,
-        reason: Some("not queried: no endpoint in the contexts file".to_owned()),
+        reason: Some(NOT_QUERIED.to_owned()),
         membership: Some(member.membership.clone()),
         site: Some(member.site.clone()),
         reported_conditions: reported(member),
@@ -336,7 +280,8 @@ fn shape_of(
             .map(|status| status.survival_now.clone())
             .unwrap_or_default(),
         forecast: forecast.map(forecast_json),
-        forecast_lines: forecast.map(forecast_lines).unwrap_or_default(),
+        outlook: speaker.map(Outlook::of).unwrap_or_default(),
+        notes,
         nodes,
     }
 }
@@ -370,26 +315,9 @@ fn status_words(shape: &Shape) -> String {
     let mut rows = table([
         "node", "site", "member", "role", "term", "applied", "behind", "persons", "up",
     ]);
-    let mut notes = Vec::new();
     for node in &shape.nodes {
         let member = node.membership.clone().unwrap_or_default();
         let site = node.site.clone().unwrap_or_default();
-        let conditions = node.status.iter().flat_map(|status| &status.conditions);
-        // The last line reports the survival goal.
-        let conditions = conditions.chain(&node.reported_conditions);
-        for it in
-            conditions.filter(|it| !matches!(&*it.name, "survival_at_risk" | "survival_unknown"))
-        {
-            let effect = match it.blocks.as_str() {
-                "readiness" => "not ready: ",
-                "writes" => "refuses writes: ",
-                _ => "",
-            };
-            notes.push(format!(
-                "\n{}: {effect}{} ({})",
-                node.node, it.message, it.runbook
-            ));
-        }
         match &node.status {
             Some(status) => rows.add_row([
                 node.node.clone(),
@@ -402,18 +330,13 @@ fn status_words(shape: &Shape) -> String {
                 status.persons.to_string(),
                 format!("{} s", status.uptime_ms / 1000),
             ]),
-            None => {
-                // Below the table, which a sentence would make wide.
-                let reason = node.reason.as_deref().unwrap_or_default();
-                notes.push(format!("\n{}: {reason}", node.node));
-                rows.add_row([node.node.clone(), site, member, "no answer".to_owned()])
-            }
+            None => rows.add_row([node.node.clone(), site, member, "no answer".to_owned()]),
         };
     }
+    let mut notes = String::from_iter(shape.notes.iter().map(|it| format!("\n{it}")));
     if !notes.is_empty() {
-        notes.push("\n".to_owned());
+        notes.push('\n');
     }
-    let notes = notes.concat();
     let leader = match (&shape.leader, &shape.unconfirmed_leader) {
         (None, Some(node)) => {
             format!("leader unknown: followers name {node}, which is unreachable")
@@ -425,13 +348,14 @@ fn status_words(shape: &Shape) -> String {
         .as_ref()
         .map(|it| format!("\n{it}"))
         .unwrap_or_default();
-    let losses = String::from_iter(shape.forecast_lines.iter().map(|it| format!("\n{it}")));
+    let losses = shape.outlook.notes.iter().chain(&shape.outlook.risks);
+    let losses = String::from_iter(losses.map(|it| format!("\n{it}")));
     format!(
         "cluster {}, {leader}\n{}\n{notes}{backup}{losses}\nsurvival goal {}: {}",
         shape.cluster,
         text_of(&rows),
         shape.survival_goal,
-        shape.survival_now
+        shape.outlook.verdict
     )
 }
 
@@ -454,13 +378,17 @@ mod tests {
             leader_id: 1,
             ..v1::StatusResponse::default()
         };
-        let answers = BTreeMap::from([
+        let answers = std::collections::BTreeMap::from([
             ("central-1".to_owned(), Ok(says(1, "leader"))),
             ("central-2".to_owned(), Ok(says(2, "learner"))),
             ("central-3".to_owned(), Err("silent".to_owned())),
         ]);
+        let seen = Observation {
+            answers,
+            ..Default::default()
+        };
         let told = |all| -> Vec<(String, Option<String>, bool)> {
-            let nodes = shape_of(&answers, all).nodes.into_iter();
+            let nodes = shape_of(&seen, all).nodes.into_iter();
             nodes
                 .map(|node| (node.node, node.membership, node.answers))
                 .collect()
@@ -476,27 +404,5 @@ mod tests {
         assert_eq!(told(false), asked);
         let not_asked = is("central-4", Some("voter"), false);
         assert_eq!(told(true), [asked, vec![not_asked]].concat());
-    }
-
-    #[test]
-    fn an_unchecked_effect_is_listed_only_if_it_decides_the_verdict() {
-        let lines = |service: v1::ClusterService| {
-            let stop = v1::Stop {
-                service: service.into(),
-                certainty: v1::Certainty::Unknown.into(),
-                ..Default::default()
-            };
-            let loss = v1::Loss {
-                lost: "central".to_owned(),
-                covered: true,
-                stops: vec![stop],
-            };
-            forecast_lines(&v1::Forecast {
-                losses: vec![loss],
-                ..Default::default()
-            })
-        };
-        assert!(lines(v1::ClusterService::Replication).is_empty());
-        assert!(lines(v1::ClusterService::Writes)[0].contains("could not be checked"));
     }
 }
