@@ -133,6 +133,7 @@ fn name_of(list: &CodeList, code: &str) -> String {
     entry.map_or(unlisted, |(_, name)| name).to_owned()
 }
 
+/// `None` for an invalid date, for which production returns the file as incomplete.
 fn partial(date: v1::Date) -> Option<PartialDate> {
     Some(PartialDate {
         year: date.year.try_into().ok()?,

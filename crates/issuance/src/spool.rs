@@ -61,6 +61,7 @@ impl Spool {
     pub(crate) fn published(&self) -> io::Result<BTreeSet<u64>> {
         let mut serials = BTreeSet::new();
         for entry in fs::read_dir(&self.out)? {
+            // Other names, such as that of the pending directory, are not packages.
             let serial = entry?.file_name().to_string_lossy().parse().ok();
             serials
                 .extend(serial.filter(|serial| (101..=banyan_card::SERIAL_MAX).contains(serial)));

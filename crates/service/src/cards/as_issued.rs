@@ -85,7 +85,8 @@ fn has_late_reform(view: &ReadView, card: &Card, issued: CalendarDate) -> Result
         .is_some_and(|entered| entered > applied.index))
 }
 
-/// The card's data, as far as the machine-readable zone shows it.
+/// The card's data, as far as the machine-readable zone shows it. The dates are valid, so their
+/// conversions succeed. Without data, the zone is reported as not compared.
 fn mrz_data(card: &Card, printed: v1::PrintedCard) -> Option<CardData> {
     let date = |day: CalendarDate| {
         let month = time::Month::try_from(day.month()).ok()?;

@@ -172,7 +172,7 @@ pub(crate) async fn decode_apart<T: Send + 'static>(
         .ok_or_else(undecodable)?
 }
 
-/// Returns `None` if the decoder panics.
+/// Returns `None` if the decoder panics, or the runtime stops first. Callers refuse the image.
 pub(crate) async fn run_decoder<T: Send + 'static>(
     decode: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
@@ -283,16 +283,23 @@ pub(crate) async fn require_images(
 /// Ensures that two sites hold an object. An image that a capture keeps from the previous round is
 /// copied from its `earlier` name, so that each round owns its objects.
 async fn make_durable(store: &Objects, name: &str, earlier: Option<&str>) -> Result<(), Error> {
+    // If this check fails, the steps below ask the stores again and report their failure.
     if matches!(store.is_durable(name).await, Ok(true)) {
         return Ok(());
     }
-    if let Some(earlier) = earlier
-        && let Ok(content) = Box::pin(store.get(earlier)).await
-    {
-        return Box::pin(store.put(name, &content)).await;
-    }
+    let unread = match earlier {
+        Some(earlier) => match Box::pin(store.get(earlier)).await {
+            Ok(content) => return Box::pin(store.put(name, &content)).await,
+            Err(error) => error,
+        },
+        None => Error::NotFound,
+    };
     // A site may have failed since the upload.
-    store.repair(name).await.map(drop)
+    match store.repair(name).await {
+        // A kept image is not missing if its store was only unreachable.
+        Err(Error::NotFound) => Err(unread),
+        repaired => repaired.map(drop),
+    }
 }
 
 pub(crate) async fn get_card_images(

@@ -80,6 +80,7 @@ pub(crate) async fn delegate(
             "a follower did not finish a card task"
         );
     }
+    // The caller then does the task itself.
     result.ok()
 }
 

@@ -209,6 +209,7 @@ impl Enroller {
         let concurrency = gallery.service.matcher.concurrency;
         self.state().unacknowledged().extend(&numbers);
         let send = |number: u64| async move {
+            // A capture that fails stays unacknowledged, and is retried below.
             if tasks::enrol(gallery, number).await.is_ok() {
                 self.state().unacknowledged().remove(&number);
             }

@@ -152,6 +152,7 @@ async fn compare_with_earlier(
     }
     for (file, capture) in earlier.into_iter().rev().take(EARLIER_MAX) {
         let prints = gallery.images(file, &capture, ImagePosition::is_finger);
+        // Lost images show no difference. The job `card-images` reports them.
         let prints = prints.await?.unwrap_or_default();
         let is_common = |print: &Sample| fingers.iter().any(|it| it.kind == print.kind);
         if !prints.iter().any(is_common) {

@@ -85,6 +85,7 @@ pub(crate) async fn get_matching_status(
                 required && status.enrolled == status.captures && status.problem.is_empty()
         }
         Err(error) if required => status.problem = error.message,
+        // No file waits for the matcher, and `reachable` still shows its state.
         Err(_) => status.problem.clear(),
     }
     Ok(status)

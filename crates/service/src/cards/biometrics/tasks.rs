@@ -29,6 +29,7 @@ pub(super) async fn enrol(gallery: Gallery<'_>, number: u64) -> Result<()> {
 /// Checks a file's latest capture.
 pub(super) async fn screen(gallery: Gallery<'_>, card: &Card) -> Result<Vec<BiometricFinding>> {
     let result = on_follower(gallery, Kind::Screen, card.checks.enrolment).await;
+    // If a follower's findings cannot be read, the leader screens the file itself.
     match result.and_then(|it| {
         it.findings
             .iter()

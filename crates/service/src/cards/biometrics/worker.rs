@@ -42,9 +42,11 @@ pub(crate) fn jobs() -> [Job; 2] {
         TICK,
         || (),
         |(), run| {
-            let status = status::known(run.service).unwrap_or_default();
-            run.service.metrics.matching.set(&status);
-            Box::pin(async { Ok(Outcome::Done) })
+            let measured = status::known(run.service).map(|status| {
+                run.service.metrics.matching.set(&status);
+                Outcome::Done
+            });
+            Box::pin(async { measured.map_err(|error| error.message) })
         },
     );
     [

@@ -92,6 +92,7 @@ impl<'a> Search<'a> {
         other_officer: &Principal,
         persons: Vec<PersonId>,
     ) -> Access {
+        // `open` has checked that the purpose is a directory id, which fits.
         let mut access = Access::new(method, Text::new(&self.request.purpose).ok(), persons);
         access.case_number = self.case.as_str().into();
         access.other_officer = other_officer.as_str().into();
