@@ -29,6 +29,7 @@ const FILES: &[&str] = &[
     "banyan/v1/backup.proto",
     "banyan/v1/jobs.proto",
     "banyan/v1/keys.proto",
+    "banyan/v1/revocation.proto",
     "banyan/v1/access.proto",
     "banyan/v1/feed.proto",
     "banyan/internal/v1/feed.proto",
@@ -75,6 +76,9 @@ const WITH_DEBUG: &[&str] = &[
     "v1.OutboxStatus",
     "v1.Probe",
     "v1.RepairCount",
+    "v1.Revocations",
+    "v1.RevokedCertificate",
+    "v1.RevokedDocumentKey",
     "v1.SharedKey",
     "v1.StatusResponse",
     "v1.Stop",
@@ -221,6 +225,11 @@ fn main() -> Result<(), Box<dyn Error>> {
         .type_attribute(".banyan.v1.BackupSummary", format!("#[derive(schemars::JsonSchema)] {SERDE}"))
         .type_attribute(".banyan.internal.v1.ClusterFacts", SERDE)
         .type_attribute(".banyan.internal.v1.MemberSite", SERDE)
+        // Levels 1 to 4 store the facts without this field.
+        .field_attribute(".banyan.internal.v1.ClusterFacts.revoked", r#"#[serde(skip_serializing_if = "Option::is_none")]"#)
+        .type_attribute(".banyan.v1.Revocations", SERDE)
+        .type_attribute(".banyan.v1.RevokedCertificate", SERDE)
+        .type_attribute(".banyan.v1.RevokedDocumentKey", SERDE)
         .boxed(".banyan.internal.v1.FeedUpdate.succession")
         .boxed(".banyan.v1.StatusResponse.evidence")
         .skip_debug(hidden)

@@ -142,6 +142,13 @@ pub fn check(nation: &Nation, acknowledged: &[Acknowledged]) {
             observer.violated(Invariant::EqualPositionEqualDigest, what);
         }
     }
+    if !image
+        .facts()
+        .is_none_or(|it| super::facts::keep_revocations(&it))
+    {
+        let what = "a revocation was lost or repeated".to_owned();
+        observer.violated(Invariant::AcknowledgedIsKept, what);
+    }
     if let Err(fault) = check_kept(observer, &image, acknowledged) {
         observer.violated(Invariant::AcknowledgedIsKept, fault.to_string());
     }

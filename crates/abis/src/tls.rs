@@ -112,7 +112,7 @@ impl Tls {
             }
         }
         let roots = pem::roots(&self.directory.join("peer-ca.pem"))?;
-        let revoked = banyan_io::revocation::Revoked::new(&crls);
+        let revoked = banyan_io::revocation::Revoked::new(&crls, &Arc::default());
         WebPkiClientVerifier::builder_with_provider(roots.into(), banyan_io::tls::provider())
             .with_crls(crls)
             .allow_unknown_revocation_status()

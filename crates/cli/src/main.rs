@@ -481,6 +481,7 @@ mod tests {
             "deploy apply",
             "cluster init",
             "cluster set-time",
+            "cluster revoke",
             "cluster up",
             "cluster down",
             "leader transfer",

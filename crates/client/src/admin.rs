@@ -225,6 +225,35 @@ impl Client {
         change(self.to_the_leader(endpoint)?, request).await
     }
 
+    /// Adds to the cluster's revoked certificates and document keys. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`]. Safe to retry.
+    pub async fn add_revocations(
+        &self,
+        endpoint: &str,
+        request: &v1::AddRevocationsRequest,
+    ) -> Result<Read<v1::AddRevocationsResponse>, CallError> {
+        let journey = self.to_the_leader(endpoint)?;
+        if request.dry_run {
+            read(journey, request).await
+        } else {
+            change(journey, request).await
+        }
+    }
+
+    /// Asks one node whether it enforces these revocations.
+    ///
+    /// # Errors
+    /// As [`Client::status`].
+    pub async fn check_revocations(
+        &self,
+        endpoint: &str,
+        request: &v1::CheckRevocationsRequest,
+    ) -> Result<Read<v1::CheckRevocationsResponse>, CallError> {
+        read(self.question(endpoint)?, request).await
+    }
+
     /// Moves leadership to a voter, 0 meaning the best caught-up one. Starts at this endpoint, goes on to the others and follows leader hints.
     ///
     /// With 0 it is not asked for again once it may have been done: the new leader would hand over to the next one.

@@ -1,5 +1,7 @@
 //! The document key, and the published set of its public keys.
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use ring::digest::{SHA256, digest};
@@ -156,6 +158,16 @@ impl KeySet {
         self.revoked
             .extend(found.map(|key| PublicKey { revoked_at, ..key }));
         self.find(id).is_some()
+    }
+
+    /// The time of each key's revocation in Unix seconds, by its id.
+    pub fn revocations(&self) -> BTreeMap<&str, i64> {
+        let ids = self
+            .keys
+            .iter()
+            .chain(&self.revoked)
+            .map(|key| key.kid.as_str());
+        ids.filter_map(|id| Some((id, self.find(id)?.1?))).collect()
     }
 
     /// The ids of the trusted keys and of the revoked ones.

@@ -1,36 +1,94 @@
-//! Refuses every certificate whose issuer and serial number are on a revocation list.
+//! Refuses every certificate whose issuer and serial number are on a revocation list, or in the
+//! cluster's replicated set.
 //!
 //! webpki ignores a list whose issuing distribution point has no URI in common with the
 //! certificate's, as after a CA has moved its lists.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::revocation_list::RevokedCertificate;
+use x509_parser::x509::ReasonCode;
 use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
-/// Revoked serial numbers by the name of their issuer. Clones share them.
+/// Identifies a certificate.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CertificateId {
+    /// In lower-case hexadecimal, without leading zeros.
+    pub serial: String,
+    /// The name of its CA.
+    pub issuer: String,
+}
+
+impl CertificateId {
+    /// Identifies the first certificate in DER. `None` if there is none.
+    #[must_use]
+    pub fn of(der: &[u8]) -> Option<Self> {
+        let (_, certificate) = parse_x509_certificate(der).ok()?;
+        Some(Self::from(&certificate))
+    }
+}
+
+impl From<&X509Certificate<'_>> for CertificateId {
+    fn from(certificate: &X509Certificate<'_>) -> Self {
+        Self {
+            serial: certificate.serial.to_str_radix(16),
+            issuer: certificate.issuer().to_string(),
+        }
+    }
+}
+
+/// A shared set of certificates.
+pub type CertificateIds = Arc<BTreeSet<CertificateId>>;
+
+/// The certificates that these lists revoke for good, which excludes those on hold.
+#[must_use]
+pub fn permanent(lists: &[CertificateRevocationListDer<'_>]) -> CertificateIds {
+    const TEMPORARY: [ReasonCode; 2] = [ReasonCode::CertificateHold, ReasonCode::RemoveFromCRL];
+    listed(lists, |entry| {
+        entry
+            .reason_code()
+            .is_none_or(|(_critical, reason)| !TEMPORARY.contains(&reason))
+    })
+}
+
+/// Malformed lists are left for webpki to report.
+fn listed(
+    lists: &[CertificateRevocationListDer<'_>],
+    counts: impl Fn(&RevokedCertificate<'_>) -> bool,
+) -> CertificateIds {
+    let mut ids = BTreeSet::new();
+    for (_, list) in lists.iter().flat_map(|it| parse_x509_crl(it)) {
+        let issuer = list.issuer().to_string();
+        let entries = list.iter_revoked_certificates().filter(|it| counts(it));
+        ids.extend(entries.map(|entry| CertificateId {
+            serial: entry.serial().to_str_radix(16),
+            issuer: issuer.clone(),
+        }));
+    }
+    Arc::new(ids)
+}
+
+/// The certificates to refuse. Clones share them.
 #[derive(Debug, Clone)]
-pub struct Revoked(Arc<BTreeMap<Vec<u8>, BTreeSet<Vec<u8>>>>);
+pub struct Revoked {
+    listed: CertificateIds,
+    replicated: CertificateIds,
+}
 
 impl Revoked {
-    /// Reads lists from a trusted file. Malformed ones are left for webpki to report.
+    /// Combines the lists of a trusted file with the cluster's replicated set.
     #[must_use]
-    pub fn new(lists: &[CertificateRevocationListDer<'_>]) -> Self {
-        let mut revoked = BTreeMap::<_, BTreeSet<_>>::new();
-        for (_, list) in lists.iter().flat_map(|it| parse_x509_crl(it)) {
-            let serials = list
-                .iter_revoked_certificates()
-                .map(|it| it.serial().to_bytes_be());
-            revoked
-                .entry(list.issuer().as_raw().to_vec())
-                .or_default()
-                .extend(serials);
+    pub fn new(lists: &[CertificateRevocationListDer<'_>], replicated: &CertificateIds) -> Self {
+        Self {
+            listed: listed(lists, |_| true),
+            replicated: Arc::clone(replicated),
         }
-        Self(Arc::new(revoked))
     }
 
     /// Checks a certificate and its intermediates.
@@ -43,11 +101,9 @@ impl Revoked {
         intermediates: &[CertificateDer<'_>],
     ) -> Result<(), Error> {
         let chain = intermediates.iter().map(|it| &**it).chain([&**leaf]);
-        for (_, it) in chain.flat_map(parse_x509_certificate) {
-            let serials = self.0.get(it.issuer().as_raw());
-            if serials.is_some_and(|serials| serials.contains(&it.serial.to_bytes_be())) {
-                return Err(CertificateError::Revoked.into());
-            }
+        let mut ids = chain.filter_map(CertificateId::of);
+        if ids.any(|id| self.listed.contains(&id) || self.replicated.contains(&id)) {
+            return Err(CertificateError::Revoked.into());
         }
         Ok(())
     }

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use banyan_io::revocation::CertificateId;
 use banyan_wire::identity::{Authority, Identity};
 use rcgen::SerialNumber;
 use time::OffsetDateTime;
@@ -20,7 +21,7 @@ pub struct Certificate {
     pub identity: Option<Identity>,
     pub serial: SerialNumber,
     pub not_after: OffsetDateTime,
-    pub(crate) issuer: Vec<u8>,
+    pub(crate) id: CertificateId,
     /// Its DNS names and IP addresses.
     pub(crate) hosts: Vec<String>,
 }
@@ -43,7 +44,7 @@ impl Certificate {
                 identity: Identity::of_uris(uris).ok(),
                 serial: SerialNumber::from_slice(parsed.raw_serial()),
                 not_after: parsed.validity().not_after.to_datetime(),
-                issuer: parsed.issuer().as_raw().to_vec(),
+                id: CertificateId::from(&parsed),
                 hosts: names.filter_map(host_of).collect(),
             });
         }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_topology::{Node, Site, Topology};
 use banyan_wire::identity::{Identity, principal_of};
+use banyan_wire::v1::Revocations;
 use rcgen::ExtendedKeyUsagePurpose::ServerAuth;
 
 use crate::certificate::{authority_of, damaged};
@@ -235,6 +236,11 @@ impl Directory {
         }
         revocation::revoke(&self.path, &revoked, self.dry_run)?;
         Ok(revoked)
+    }
+
+    /// What `crl.pem` and the document key set revoke for good, and `further` certificates.
+    pub fn revocations(&self, further: &[Certificate]) -> Result<Revocations, PkiError> {
+        revocation::revocations(&self.path, further)
     }
 
     /// Revokes these document keys, makes a new one if asked to or if none is usable, and copies

@@ -2,6 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use banyan_document::{KEY_SET_FILE, KeySet};
+use banyan_io::revocation::{CertificateId, permanent};
+use banyan_wire::v1::{Revocations, RevokedCertificate, RevokedDocumentKey};
 use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
 use time::OffsetDateTime;
 use x509_parser::parse_x509_crl;
@@ -19,6 +22,36 @@ pub(crate) fn is_revoked(directory: &Path, certificate: &Certificate) -> Result<
     Ok(entries
         .iter()
         .any(|entry| entry.serial_number == certificate.serial))
+}
+
+/// What the directory's files revoke for good, and `further` certificates.
+pub(crate) fn revocations(
+    directory: &Path,
+    further: &[Certificate],
+) -> Result<Revocations, PkiError> {
+    let (bundle, key_set) = (directory.join(BUNDLE), directory.join(KEY_SET_FILE));
+    let lists = banyan_io::pem::crls(&bundle).map_err(damaged(&bundle))?;
+    for list in &lists {
+        parse_x509_crl(list).map_err(damaged(&bundle))?;
+    }
+    let (listed, mut all) = (permanent(&lists), Revocations::default());
+    let ids = listed.iter().chain(further.iter().map(|it| &it.id));
+    for CertificateId { serial, issuer } in ids.cloned() {
+        all.certificates.push(RevokedCertificate { issuer, serial });
+    }
+    let json = files::read_optional(&key_set)?;
+    if !json.is_empty() {
+        for (id, seconds) in KeySet::parse(&json)
+            .map_err(damaged(&key_set))?
+            .revocations()
+        {
+            all.document_keys.push(RevokedDocumentKey {
+                id: id.to_owned(),
+                revoked_ms: seconds.saturating_mul(1_000),
+            });
+        }
+    }
+    Ok(all)
 }
 
 /// Adds the certificates to their CAs' lists and copies the bundle to each node's directory.
@@ -63,7 +96,7 @@ fn extend(directory: &Path, name: &str, certificates: &[&Certificate]) -> Result
     let issuer = pem.parse_x509().map_err(damaged(&path))?;
     let mut revoked_certs = entries(directory, name)?;
     for certificate in certificates {
-        if certificate.issuer != issuer.subject().as_raw() {
+        if certificate.id.issuer != issuer.subject().to_string() {
             return Err(PkiError::OtherIssuer {
                 path: certificate.path.clone(),
             });

@@ -196,6 +196,40 @@ fn revocation_covers_renewed_certificates_and_keeps_earlier_entries() {
 }
 
 #[test]
+fn a_certificate_on_hold_is_not_revoked_for_good() {
+    use rcgen::RevocationReason::{CertificateHold, KeyCompromise};
+    let (folder, _topology) = made();
+    let now = OffsetDateTime::now_utc();
+    let entry = |serial: &[u8], reason_code| rcgen::RevokedCertParams {
+        serial_number: serial.to_vec().into(),
+        revocation_time: now,
+        reason_code,
+        invalidity_date: None,
+    };
+    let list = rcgen::CertificateRevocationListParams {
+        this_update: now,
+        next_update: now + Duration::days(1),
+        crl_number: 1.into(),
+        issuing_distribution_point: None,
+        revoked_certs: vec![
+            entry(&[1], Some(CertificateHold)),
+            entry(&[0x0a, 0], Some(KeyCompromise)),
+            entry(&[0xff], None),
+        ],
+        key_identifier_method: rcgen::KeyIdMethod::Sha256,
+    };
+    let authority = Authority::read(folder.path(), "client").unwrap();
+    let pem = list.signed_by(&authority.issuer).unwrap().pem().unwrap();
+    let pki = Directory::open(folder.path(), false).unwrap();
+    fs::write(pki.crl_file(), pem).unwrap();
+    let revoked = pki.revocations(&[]).unwrap().certificates;
+    assert_eq!(
+        Vec::from_iter(revoked.iter().map(|it| &it.serial)),
+        ["a00", "ff"]
+    );
+}
+
+#[test]
 fn document_keys_reach_every_node_and_are_never_dropped() {
     let (folder, _topology) = made();
     let directory = Directory::open(folder.path(), false).unwrap();

@@ -106,6 +106,7 @@ pub struct Service {
     pub(crate) claims: Arc<crate::person::lists::claims::Claims>,
     pub(crate) outbox: Arc<crate::outbox::queue::Queue>,
     pub(crate) certificate_check: Option<Arc<crate::outbox::vouch::CertificateCheck>>,
+    pub(crate) revocations: Arc<crate::cluster::revocations::Enforced>,
     pub(crate) waivers: Waivers,
     /// Whether the data comes from `backup restore --test`.
     pub(crate) test_copy: bool,
@@ -131,6 +132,7 @@ impl Service {
             jobs: Arc::default(),
             outbox: Arc::new(crate::outbox::queue::Queue::open(&parts.stores)),
             certificate_check: None,
+            revocations: Arc::default(),
             doubts: Arc::default(),
             claims: Arc::default(),
             check_period: banyan_backup::Schedule::default().check_period,

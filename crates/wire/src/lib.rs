@@ -46,6 +46,7 @@ pub mod person;
 pub mod record;
 pub mod referrals;
 pub mod relation;
+pub mod revocations;
 pub mod succession;
 pub mod text;
 pub mod token;

@@ -335,6 +335,12 @@ macro_rules! operations {
                 RotateKey(RotateKeyRequest) -> KeyStatus
                     = rotate_key in cluster::keys: ADMINISTER, Reads;
             }
+            ClusterRevocations {
+                AddRevocations(AddRevocationsRequest) -> AddRevocationsResponse
+                    = add_revocations in cluster::revocations::calls: ADMINISTER, Writes;
+                CheckRevocations(CheckRevocationsRequest) -> CheckRevocationsResponse
+                    = check_revocations in cluster::revocations::calls: ADMINISTER, Reads;
+            }
             ClusterJobs {
                 ListJobs(ListJobsRequest) -> ListJobsResponse
                     = list_jobs in cluster::jobs::board: ADMINISTER, Reads;

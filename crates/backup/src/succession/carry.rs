@@ -3,6 +3,7 @@
 //! keeps its author.
 
 mod directory;
+mod revocations;
 mod subscriptions;
 
 use banyan_consensus::{Clock as _, SystemClock};
@@ -22,6 +23,7 @@ use banyan_wire::internal_v1::{CommandBatch, log_payload::Kind};
 use banyan_wire::record::feed::{
     Change, CustomerChange, FeedName, FeedUpdate, StoredListing, StoredSubscription,
 };
+use banyan_wire::v1::Revocations;
 
 use self::subscriptions::Difference;
 use super::Relation;
@@ -44,6 +46,7 @@ pub(super) struct Restrictions {
     retention_days: Option<u32>,
     subscriptions: Vec<Difference>,
     former_customers: Vec<CustomerChange>,
+    revoked: Revocations,
 }
 
 impl Restrictions {
@@ -68,6 +71,7 @@ impl Restrictions {
                 .then_some(theirs as u32),
             subscriptions: Vec::new(),
             former_customers: former_customers(own, later, parting)?,
+            revoked: revocations::of(later)?.without(&revocations::of(own)?),
         };
         for kept in own.subscriptions()? {
             found.subscriptions.push(Difference {
@@ -90,6 +94,7 @@ impl Restrictions {
                 .iter()
                 .all(|it| it.change(&it.kept).is_none())
             && self.former_customers.is_empty()
+            && self.revoked.is_empty()
             && !self.requires_matching
             && self.retention_days.is_none()
     }
@@ -131,6 +136,7 @@ impl Restrictions {
         drop(view);
         let commands = commands.into_iter().map(Carried::from).collect();
         let mut refused = submit(ledger, commands, report).await?;
+        refused.extend(revocations::carry(&self.revoked, ledger, report).await?);
         for restriction in self.registers {
             let commands = restriction(&ledger.view()?).map_err(local)?;
             refused.extend(submit(ledger, commands, report).await?);

@@ -17,6 +17,7 @@ mod outlook;
 pub(crate) mod pki;
 pub(crate) mod recover;
 pub(super) mod report;
+pub(super) mod revoke;
 pub(super) mod set_time;
 pub(super) mod status;
 pub(crate) mod upgrade;
@@ -47,6 +48,8 @@ pub(crate) enum Command {
     Init(init::Init),
     /// Set the registry's time to the voters' clocks, after a clock jump or a long shutdown
     SetTime(set_time::SetTime),
+    /// Revoke certificates or document keys on every node, permanently
+    Revoke(revoke::Revoke),
     /// Show the status reported by each node
     Status,
     /// Exit non-zero unless there is a leader, writes are accepted, the survival goal is held,
@@ -115,6 +118,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Up(up) => start(global, up).await,
         Command::Init(arguments) => init::run(global, &arguments).await,
         Command::SetTime(arguments) => set_time::run(global, arguments).await,
+        Command::Revoke(arguments) => Box::pin(arguments.run(global)).await,
         Command::Status => status::run(global).await,
         Command::Check => check::run(global).await,
         Command::Report(arguments) => Box::pin(report::run(global, &arguments)).await,

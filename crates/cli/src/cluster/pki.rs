@@ -26,7 +26,7 @@ pub(crate) enum Command {
     Issue(lifecycle::Issue),
     /// Replace the keys and certificates of nodes or principals; the old ones stay valid
     Renew(lifecycle::Renew),
-    /// Revoke the certificates of nodes or principals
+    /// Add the certificates of nodes or principals to crl.pem; see also `cluster revoke`
     Revoke(lifecycle::Revoke),
     /// Issue or renew the certificate of the biometric matching service
     Abis(lifecycle::Abis),

@@ -60,6 +60,29 @@ impl Session {
         })
     }
 
+    /// Like [`Self::open`], for the cluster that a PKI directory belongs to.
+    pub(crate) fn open_for(global: &Global, usual: Usual, pki: &Path) -> Result<Self, Failure> {
+        let own = Some(banyan_pki::contexts_file(pki)).filter(|path| path.is_file());
+        if let Some((own, given)) = own.as_ref().zip(global.contexts.as_ref())
+            && let Some((ours, theirs)) = authority(own).zip(authority(given))
+            && ours != theirs
+        {
+            return Err(Failure::usage(format!(
+                "{} and {} are not for one cluster",
+                pki.display(),
+                given.display()
+            )));
+        }
+        let contexts = global.contexts.clone().or(own);
+        Self::open(
+            &Global {
+                contexts,
+                ..global.clone()
+            },
+            usual,
+        )
+    }
+
     /// The node of `--node`, or the context's first.
     pub(crate) fn any_node(&self) -> Result<&str, Failure> {
         self.node

@@ -35,6 +35,7 @@ mod qcvn;
 mod quality;
 mod recovery;
 mod referrals;
+mod revocations;
 mod schema;
 mod sharing;
 mod sign_in;

@@ -1,9 +1,10 @@
-//! The cluster's replicated facts about itself: each member's site, and the backup repository.
+//! The cluster's replicated facts about itself: each member's site, the backup repository, and
+//! what is revoked.
 //!
 //! The state machine stores them with the membership, so snapshots, digests and backups cover them.
-//! Their entries need feature level 4.
+//! Their entries need feature level 4, and level 5 for revocations.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_wire::internal_v1::{ClusterFacts, relay_request::Kind};
@@ -11,22 +12,12 @@ use futures::future::BoxFuture;
 use openraft::storage::RaftStateMachine;
 use openraft_rt::AsyncRuntime;
 
+use crate::network::Reloadable;
 use crate::state::past_from_bytes;
 use crate::{Consensus, ProposeError, TypeConfig, log::payload};
 
 /// The facts as far as this node has applied them. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Facts(Arc<Mutex<Arc<ClusterFacts>>>);
-
-impl Facts {
-    fn get(&self) -> Arc<ClusterFacts> {
-        Arc::clone(&self.0.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    pub(crate) fn set(&self, facts: ClusterFacts) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(facts);
-    }
-}
+pub(crate) type Facts = Reloadable<ClusterFacts>;
 
 /// Applies a log entry to the stored facts.
 pub(crate) fn merge(stored: &mut ClusterFacts, update: ClusterFacts) {
@@ -36,6 +27,9 @@ pub(crate) fn merge(stored: &mut ClusterFacts, update: ClusterFacts) {
     }
     stored.members.sort_by_key(|it| it.node_id);
     stored.repository = update.repository.or(stored.repository.take());
+    if let Some(revoked) = &update.revoked {
+        stored.revoked.get_or_insert_default().add(revoked);
+    }
 }
 
 impl Consensus {
@@ -43,7 +37,17 @@ impl Consensus {
     #[must_use]
     pub fn facts(&self) -> Arc<ClusterFacts> {
         let peers = self.peers();
-        peers.map(|it| it.facts.get()).unwrap_or_default()
+        peers.map(|it| it.facts.current()).unwrap_or_default()
+    }
+
+    /// Resolves when a running node has applied facts other than `seen`.
+    #[must_use]
+    pub fn facts_change(&self, seen: Arc<ClusterFacts>) -> BoxFuture<'static, ()> {
+        let differ = move |facts: &ClusterFacts| !std::ptr::eq(facts, Arc::as_ptr(&seen));
+        match self.peers() {
+            Some(peers) => Box::pin(peers.facts.clone().until(differ)),
+            None => Box::pin(std::future::pending()),
+        }
     }
 
     /// Like [`Self::propose_facts`], from any voter.
@@ -89,5 +93,18 @@ where
         self.check_leads()?;
         let proposer = self.proposer();
         proposer.control(payload::facts(update), within).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn facts_without_revocations_are_stored_as_at_level_4() {
+        let mut stored = ClusterFacts::default();
+        merge(&mut stored, ClusterFacts::default());
+        let json = serde_json::to_string(&stored).unwrap();
+        assert_eq!(json, r#"{"members":[],"repository":null}"#);
     }
 }

@@ -208,7 +208,8 @@ async fn propose_payload<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>>(
             consensus.propose(envelopes, within).await.map(drop)
         }
         Ok(Content::Feed(update)) => consensus.update_feed(update, within).await,
-        _ => return Err("the entry is neither commands nor for the feed".into()),
+        Ok(Content::Facts(update)) => consensus.propose_facts(update, within).await,
+        _ => return Err("the entry holds no commands, feed update or facts".into()),
     };
     proposed.map_err(|error| error.to_string())
 }

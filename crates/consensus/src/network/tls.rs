@@ -2,6 +2,7 @@
 
 use std::{fmt, sync::Arc};
 
+use banyan_io::revocation::CertificateIds;
 use banyan_wire::identity::{Identity, Subject};
 use rustls::{
     ClientConfig, ServerConfig,
@@ -134,6 +135,14 @@ impl PeerConfig {
     /// # Errors
     /// One of them is unusable, or the key does not match the certificate.
     pub fn new(tls: &PeerTls) -> Result<Arc<Self>, TlsError> {
+        Self::refusing(tls, &CertificateIds::default())
+    }
+
+    /// Like [`Self::new`], and also refuses the certificates of the replicated set.
+    ///
+    /// # Errors
+    /// As [`Self::new`].
+    pub fn refusing(tls: &PeerTls, replicated: &CertificateIds) -> Result<Arc<Self>, TlsError> {
         let roots: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&tls.authority_pem).collect();
         let crls: Result<Vec<_>, _> =
             CertificateRevocationListDer::pem_slice_iter(&tls.authority_pem).collect();
@@ -142,7 +151,7 @@ impl PeerConfig {
             &crls.map_err(bad_authority)?,
         )
         .map_err(bad_authority)?;
-        let revoked = trust.revoked();
+        let revoked = trust.revoked(replicated);
         let clients = revoked.guard(trust.clients().build().map_err(bad_authority)?);
 
         let chain: Result<_, _> = CertificateDer::pem_slice_iter(&tls.certificate_pem).collect();

@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use banyan_io::revocation::Revoked;
+use banyan_io::revocation::{CertificateIds, Revoked};
 use rustls::{
     RootCertStore,
     client::WebPkiServerVerifier,
@@ -44,8 +44,8 @@ impl Trust {
 
     /// The revoked certificates, whatever distribution points they name.
     #[must_use]
-    pub fn revoked(&self) -> Revoked {
-        Revoked::new(&self.crls)
+    pub(crate) fn revoked(&self, replicated: &CertificateIds) -> Revoked {
+        Revoked::new(&self.crls, replicated)
     }
 
     /// Starts a verifier of client certificates. Pass the result to [`Revoked::guard`].

@@ -69,7 +69,7 @@ impl<R, S> StateMachine<R, S> {
             members: Members::default(),
             retired: Retired::default(),
             voters: Voters::default(),
-            facts: Facts::default(),
+            facts: Facts::from(Arc::default()),
             incarnation: Incarnation::default(),
             patient: Arc::default(),
             runtime: PhantomData,
@@ -176,7 +176,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
 
     fn tell_members(&self) {
         let Members { current, past, .. } = &self.members;
-        self.facts.set(past.facts.clone());
+        self.facts.replace(Arc::new(past.facts.clone()));
         self.voters.set(current);
         self.retired.set(past.retired.clone());
         self.incarnation.set(past.incarnation);

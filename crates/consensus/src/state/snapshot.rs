@@ -217,6 +217,7 @@ mod tests {
             facts: ClusterFacts {
                 members: vec![Default::default()],
                 repository: Some(Default::default()),
+                revoked: Some(Default::default()),
             },
         };
         for past in [Past::default(), eventful] {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use banyan_consensus::network::{PeerConfig, check_own};
+use banyan_io::revocation::{CertificateIds, permanent};
 use rustls::{CertificateError, ServerConfig};
 use rustls_pki_types::UnixTime;
 
@@ -18,6 +19,10 @@ const EXPIRY_NOTICE: i64 = 30 * 86_400;
 #[derive(Debug)]
 pub(crate) struct Credentials {
     pub(crate) files: PemFiles,
+    /// The certificates that `crl.pem` revokes for good.
+    pub(super) listed: CertificateIds,
+    /// Those that the cluster has revoked.
+    pub(super) replicated: CertificateIds,
     pub(super) edge: EdgeTls,
     pub(super) grpc: Arc<ServerConfig>,
     pub(super) http: Arc<ServerConfig>,
@@ -38,8 +43,17 @@ struct Validity {
 impl Credentials {
     /// Parses the files and checks that they belong together and to this node.
     pub(crate) fn parse(files: PemFiles, config: &NodeConfig) -> Result<Self, TlsError> {
+        Self::refusing(files, config, CertificateIds::default())
+    }
+
+    /// Like [`Self::parse`], and also refuses the certificates of the replicated set.
+    pub(super) fn refusing(
+        files: PemFiles,
+        config: &NodeConfig,
+        replicated: CertificateIds,
+    ) -> Result<Self, TlsError> {
         let paths = config.tls();
-        let mut edge = EdgeTls::parse(&files)?;
+        let mut edge = EdgeTls::parse(&files, &replicated)?;
         edge.allows_tls12 = config.allows_tls12;
         let peer = files.peer_tls()?;
         let validity = |name, path| Validity::of(&files, name, path);
@@ -52,7 +66,7 @@ impl Credentials {
             grpc: edge.server(grpc_certificate, b"h2")?,
             http: edge.server(ClientCertificate::Optional, b"http/1.1")?,
             peer: check_own(&peer, config.topology().cluster(), config.node().id().get())
-                .and_then(|()| PeerConfig::new(&peer))
+                .and_then(|()| PeerConfig::refusing(&peer, &replicated))
                 .map_err(|source| TlsError::Peer {
                     path: paths.dir().to_owned(),
                     source,
@@ -66,6 +80,8 @@ impl Credentials {
                 validity("client-ca", paths.client_ca())?,
                 validity("operator-ca", paths.operator_ca())?,
             ],
+            listed: permanent(&files.crls()?),
+            replicated,
             edge,
             files,
         })

@@ -8,8 +8,10 @@ use std::time::Duration;
 
 use banyan_consensus::network::{PeerConfig, Reloadable};
 use banyan_domain::NodeId;
+use banyan_io::revocation::{CertificateId, CertificateIds};
 use banyan_service::Service;
 use banyan_service::cluster::jobs::{Job, Outcome, Placement};
+use banyan_service::cluster::revocations::NodeCertificates;
 use banyan_service::pipeline::clock::SharedClock;
 use rustls::ServerConfig;
 
@@ -118,7 +120,9 @@ impl Certificates {
     fn load(&self, files: &PemFiles) -> Result<(), TlsError> {
         let mut active = self.active();
         let now = self.clock.now_ms() / 1000;
-        let checked = Credentials::parse(files.clone(), &self.config)
+        let replicated = Arc::clone(&active.replicated);
+        let parse = |files| Credentials::refusing(files, &self.config, Arc::clone(&replicated));
+        let checked = parse(files.clone())
             .and_then(|new| new.errors(now).into_iter().next().map_or(Ok(new), Err));
         let error = match checked {
             Ok(new) => {
@@ -133,7 +137,7 @@ impl Certificates {
         let fallback = active.files.with_crls_of(files);
         if fallback != active.files
             && fallback.crls().is_ok_and(|crls| !crls.is_empty())
-            && let Ok(new) = Credentials::parse(fallback, &self.config)
+            && let Ok(new) = parse(fallback)
         {
             *active = self.install(new);
             tracing::info!("reloaded revocation lists only");
@@ -156,5 +160,25 @@ impl Certificates {
 
     pub(super) fn active(&self) -> MutexGuard<'_, Credentials> {
         self.active.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl NodeCertificates for Certificates {
+    fn refuse(&self, revoked: CertificateIds) -> Result<(), String> {
+        let mut active = self.active();
+        let new = Credentials::refusing(active.files.clone(), &self.config, revoked);
+        *active = self.install(new.map_err(|error| chain(&error))?);
+        Ok(())
+    }
+
+    fn listed(&self) -> CertificateIds {
+        Arc::clone(&self.active().listed)
+    }
+
+    fn own(&self) -> Option<CertificateId> {
+        let files = &self.active().files;
+        // These files were parsed when they were loaded.
+        let chain = files.certificates(files.paths.peer_certificate()).ok()?;
+        CertificateId::of(chain.first()?)
     }
 }

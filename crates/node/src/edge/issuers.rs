@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use banyan_consensus::network::Trust;
+use banyan_io::revocation::Revoked;
 use banyan_wire::identity::Authority;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::{CertificateError, Error};
@@ -35,11 +36,12 @@ impl Issuers {
         operators: &[CertificateDer<'static>],
         others: &[CertificateDer<'static>],
         crls: &[CertificateRevocationListDer<'static>],
+        revoked: &Revoked,
     ) -> Arc<Self> {
         // `EdgeTls::server` reports what is wrong with unusable CAs or CRLs.
         let verifier = |roots| {
             let trust = Trust::new(roots, crls).ok()?;
-            Some(trust.revoked().guard(trust.clients().build().ok()?))
+            Some(revoked.guard(trust.clients().build().ok()?))
         };
         let all = [clients, operators, others].into_iter().flatten();
         let keys = all

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use banyan_consensus::network::{self, Trust};
 use banyan_domain::NodeId;
+use banyan_io::revocation::{CertificateIds, Revoked};
 use rustls::ServerConfig;
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer};
 
@@ -92,6 +93,7 @@ pub struct EdgeTls {
     files: PemFiles,
     roots: Vec<CertificateDer<'static>>,
     crls: Vec<CertificateRevocationListDer<'static>>,
+    revoked: Revoked,
     pub(crate) issuers: Arc<Issuers>,
     pub(crate) allows_tls12: bool,
 }
@@ -101,9 +103,10 @@ impl EdgeTls {
     ///
     /// # Errors
     /// [`TlsError`] when a file is missing, is not PEM or holds no certificate.
-    pub(crate) fn parse(files: &PemFiles) -> Result<Self, TlsError> {
+    pub(crate) fn parse(files: &PemFiles, replicated: &CertificateIds) -> Result<Self, TlsError> {
         let paths = &files.paths;
         let crls = files.crls()?;
+        let revoked = Revoked::new(&crls, replicated);
         let roots = |path: &Path| {
             let roots = files.certificates(path)?;
             Trust::new(&roots, &[]).map_err(refused(path))?;
@@ -114,7 +117,8 @@ impl EdgeTls {
             .map(|path| files.certificates(path).unwrap_or_default());
         Ok(Self {
             files: files.clone(),
-            issuers: Issuers::new(&clients, &operators, &others.concat(), &crls),
+            issuers: Issuers::new(&clients, &operators, &others.concat(), &crls, &revoked),
+            revoked,
             roots: [clients, operators].concat(),
             crls,
             allows_tls12: false,
@@ -160,7 +164,7 @@ impl EdgeTls {
                 only_tls13
             })
             .map_err(refused)?
-            .with_client_cert_verifier(trust.revoked().guard(verifier))
+            .with_client_cert_verifier(self.revoked.guard(verifier))
             .with_single_cert(chain, key)
             .map_err(refused)?;
         config.alpn_protocols = vec![protocol.to_vec()];

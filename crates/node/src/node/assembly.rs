@@ -175,6 +175,7 @@ impl Node {
         let service = service.with_backups(started.backups.agent());
         let service = service
             .with_signer(Arc::clone(&started.certificates))
+            .with_certificates(Arc::clone(&started.certificates))
             .with_certificate_check(started.certificates.authorities.check_of_queued())
             .with_waivers(started.config.waivers)
             .with_documents(started.config.documents.clone())
@@ -187,6 +188,9 @@ impl Node {
                     .map(|it| Arc::clone(&it.webhooks)),
             )
             .with_drill_reports(started.config.drill_reports.as_deref());
+        service
+            .enforce_revocations()
+            .map_err(StartError::Revocations)?;
         started.backups.start(&service);
         for job in monitor::jobs(&service, &started.config, &started.certificates) {
             let job = started
@@ -204,6 +208,8 @@ impl Node {
             runtime: started.edge.handle().clone(),
         });
         started.serve_peers(listeners.peer, forwarded)?;
+        let fetched = started.edge.block_on(service.fetch_revocations());
+        fetched.map_err(StartError::Revocations)?;
         started.serve_edges(
             &parts,
             Services { service, gate },

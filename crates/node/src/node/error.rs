@@ -17,6 +17,9 @@ pub enum StartError {
     /// Certificates or keys are not usable.
     #[error("certificates cannot be used")]
     Certificates(#[from] TlsError),
+    /// The cluster's revocations could not be put in force.
+    #[error("cannot enforce the revoked certificates: {0}")]
+    Revocations(String),
     /// The image key or an image site's settings are not usable.
     #[error("cannot open the image store")]
     Images(#[from] banyan_objects::OpenError),

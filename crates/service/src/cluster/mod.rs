@@ -15,6 +15,7 @@ pub mod plan;
 mod pulse;
 mod removal;
 pub mod replicas;
+pub mod revocations;
 pub(crate) mod sites;
 pub(crate) mod time;
 pub(crate) mod timeline;

@@ -145,6 +145,7 @@ impl Service {
         let update = ClusterFacts {
             members,
             repository,
+            revoked: None,
         };
         if update == ClusterFacts::default() {
             return Ok(false);

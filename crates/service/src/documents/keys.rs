@@ -1,4 +1,5 @@
 //! Reads the key files. Each use reads them again, so a rotation or revocation needs no reload.
+//! A key in the replicated set counts as revoked, whatever the files say.
 
 #![expect(
     clippy::disallowed_methods,
@@ -10,7 +11,7 @@ use std::sync::Arc;
 use banyan_document::{KEY_FILE, KEY_SET_FILE, KeyError, KeySet, SigningKey};
 use banyan_io::blocking::Resource;
 use banyan_wire::errors::Code;
-use banyan_wire::v1::{self, ErrorDetail};
+use banyan_wire::v1::{self, ErrorDetail, RevokedDocumentKey};
 
 use super::Settings;
 use crate::{CallContext, Service};
@@ -37,8 +38,12 @@ impl Settings {
         parse(&text.map_err(|it| unusable(file, it))?).map_err(|it| unusable(file, it))
     }
 
-    fn key_set(&self) -> Result<KeySet, ErrorDetail> {
-        self.read(KEY_SET_FILE, KeySet::parse)
+    fn key_set(&self, revoked: &[RevokedDocumentKey]) -> Result<KeySet, ErrorDetail> {
+        let mut set = self.read(KEY_SET_FILE, KeySet::parse)?;
+        for key in revoked {
+            set.revoke(&key.id, key.revoked_ms / 1_000);
+        }
+        Ok(set)
     }
 
     fn has_keys(&self) -> bool {
@@ -50,11 +55,14 @@ impl Settings {
     /// # Errors
     /// It is missing or damaged, or verifiers would not trust it.
     pub fn signing_key(&self) -> Result<SigningKey, ErrorDetail> {
-        self.signer().map(|it| it.key)
+        self.signer(&[]).map(|it| it.key)
     }
 
-    fn signer(&self) -> Result<Signer, ErrorDetail> {
-        let (key, set) = (self.read(KEY_FILE, SigningKey::parse)?, self.key_set()?);
+    fn signer(&self, revoked: &[RevokedDocumentKey]) -> Result<Signer, ErrorDetail> {
+        let (key, set) = (
+            self.read(KEY_FILE, SigningKey::parse)?,
+            self.key_set(revoked)?,
+        );
         if !set.trusts(&key) {
             return Err(unusable(
                 KEY_FILE,
@@ -69,22 +77,23 @@ impl Settings {
 impl Service {
     async fn read_key_files<T: Send + 'static>(
         &self,
-        read: fn(&Settings) -> Result<T, ErrorDetail>,
+        read: fn(&Settings, &[RevokedDocumentKey]) -> Result<T, ErrorDetail>,
     ) -> Result<T, ErrorDetail> {
         let documents = Arc::clone(&self.documents);
         let name = format!("document keys in {}", documents.settings.key_dir.display());
         let files = Resource::new(name, THREADS);
-        let result = files.run(move || read(&documents.settings)).await;
+        let revoked = self.revocations.document_keys();
+        let result = files.run(move || read(&documents.settings, &revoked)).await;
         result.map_err(|it| unusable(KEY_SET_FILE, it))?
     }
 
-    pub(super) async fn document_key_set(&self) -> Result<KeySet, ErrorDetail> {
+    pub(crate) async fn document_key_set(&self) -> Result<KeySet, ErrorDetail> {
         self.read_key_files(Settings::key_set).await
     }
 
     /// `None` if the node has not been given document keys. One upgraded from 0.2.0 starts without.
     pub(super) async fn installed_signer(&self) -> Result<Option<Signer>, ErrorDetail> {
-        self.read_key_files(|it| it.has_keys().then(|| it.signer()).transpose())
+        self.read_key_files(|it, revoked| it.has_keys().then(|| it.signer(revoked)).transpose())
             .await
     }
 
@@ -98,7 +107,7 @@ impl Service {
     /// Whether this cluster's documents are specimens. That includes codes of release 0.2.0, whose
     /// peer key comes from the same PKI as the document keys.
     pub(crate) async fn has_specimen_keys(&self) -> Result<bool, ErrorDetail> {
-        self.read_key_files(|it| Ok(it.key_set().is_ok_and(|it| it.is_specimen())))
+        self.read_key_files(|it, revoked| Ok(it.has_keys() && it.key_set(revoked)?.is_specimen()))
             .await
     }
 
@@ -107,7 +116,8 @@ impl Service {
     pub(crate) fn document_key_ids(&self) -> Option<Result<Vec<String>, String>> {
         let settings = &self.documents.settings;
         let ids = || {
-            let (key, set) = (settings.signing_key()?, settings.key_set()?);
+            let revoked = self.revocations.document_keys();
+            let (key, set) = (settings.signer(&revoked)?.key, settings.key_set(&revoked)?);
             let [trusted, _revoked] = set.ids();
             let others = trusted.into_iter().map(str::to_owned);
             Ok([key.id()].into_iter().chain(others).collect())

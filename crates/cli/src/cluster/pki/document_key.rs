@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use banyan_document::{KEY_FILE, KEY_SET_FILE};
-use banyan_pki::Directory;
+use banyan_pki::{Directory, DocumentKeys};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -41,12 +41,7 @@ impl DocumentKey {
     pub(super) fn run(&self, global: &Global) -> Result<Exit, Failure> {
         let keys =
             Directory::open(&self.dir, self.dry_run)?.document_key(self.rotate, &self.revoke)?;
-        if let Some(id) = keys.unknown.first() {
-            return Err(
-                Failure::new(Exit::NotFound, format!("{KEY_SET_FILE} has no key {id}"))
-                    .with_advice("Nothing was changed. Omit --revoke to list the keys."),
-            );
-        }
+        refuse_unknown(&keys)?;
         let [trusted, revoked] = keys.set.ids();
         let shape = Shape {
             dry_run: self.dry_run,
@@ -74,4 +69,14 @@ impl DocumentKey {
         });
         Ok(Exit::Done)
     }
+}
+
+pub(crate) fn refuse_unknown(keys: &DocumentKeys) -> Result<(), Failure> {
+    let Some(id) = keys.unknown.first() else {
+        return Ok(());
+    };
+    Err(
+        Failure::new(Exit::NotFound, format!("{KEY_SET_FILE} has no key {id}"))
+            .with_advice("Nothing was changed. `banyan pki document-key` lists the keys."),
+    )
 }

@@ -212,7 +212,8 @@ impl Revoke {
         let directory = self.target.open()?;
         let revoked = directory.revoke(&self.names, self.superseded)?;
         let next = format!(
-            "This takes effect on a node once {} is in its certificate directory.",
+            "Only files were changed. To put this in force, run `banyan cluster revoke --dir {}`, or install {} on the nodes.",
+            self.target.dir.display(),
             directory.crl_file().display()
         );
         Ok(self.target.report(global, "revoked", &revoked, &next))

@@ -169,6 +169,7 @@ impl Prober {
                         .filter(|it| to.voter || *it == to.node.get()),
                 ),
                 padding: Bytes::from_static(padding),
+                revoked_from: None,
             };
             let (service, to) = (service.clone(), to.clone());
             self.running.spawn(async move {
@@ -343,6 +344,9 @@ impl Service {
             reports: Vec::new(),
             has_leader: self.is_fresh(),
             lacks_image_store: self.images.is_none(),
+            revoked: request
+                .revoked_from
+                .map(|it| self.revocations.page_from(it)),
         };
         let Some(from) = self.consensus.member(from) else {
             return reply;

@@ -23,6 +23,8 @@ impl Service {
             crate::cluster::replicas::log_check(self),
             crate::person::scan::expiry_job(),
             crate::cluster::sites::job(),
+            crate::cluster::revocations::following::job(self),
+            crate::cluster::revocations::files::job(),
             crate::cluster::health::links::job(),
             crate::sharing::feed::listings::expiry_job(),
         ];
