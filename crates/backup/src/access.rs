@@ -112,6 +112,7 @@ impl Replica {
         let (mut head, mut from) = (repository.chain_head(SHIPPED, id).await?, 1);
         while from < end {
             let mut reader = repository.read(stream.clone(), &head, from).await?;
+            // The records from the first damage on are uploaded again below.
             while read_all && let Ok(Some(batch)) = or_damage(reader.next().await)? {
                 from += batch.len() as u64;
             }
@@ -214,20 +215,17 @@ impl Replica {
 
 impl Upload<'_> {
     /// Archives the access store, uploads again what the repository has lost, and returns what it
-    /// must hold.
-    pub(crate) async fn access(&self) -> Result<BTreeMap<String, u64>> {
+    /// must hold. A failure must not prevent the backup, so it is left in `incomplete`.
+    pub(crate) async fn access(&mut self) -> Result<BTreeMap<String, u64>> {
         let (replica, repository) = (self.replica, self.repository);
         let heads = replica.stores.access.heads().map_err(local)?;
-        // A failure here must not prevent the backup. Archiving and verification report it.
-        if let Err(error) = replica.archive_shipped(repository).await {
-            tracing::warn!(%error, "cannot archive access records before a backup");
-        }
+        self.incomplete = replica.archive_shipped(repository).await.err();
         for (id, head) in &heads.0 {
             let read_all = self.options.full || self.suspect.contains(&object_of(*id));
             let repaired = replica.repair_chain(repository, *id, head.next, read_all);
             match repaired.await {
                 Err(error @ BackupError::Unavailable(_)) => return Err(error),
-                Err(error) => tracing::warn!(%error, "cannot repair archived access records"),
+                Err(error) => self.incomplete = Some(error),
                 Ok(()) => {}
             }
         }

@@ -99,6 +99,7 @@ impl Agent {
         schedule: Schedule,
         runtime: &Handle,
     ) -> Arc<Self> {
+        // If a marker cannot be read, its work is repeated, which is harmless.
         let is_restoring = replica.stores.access_restore().read().unwrap_or(true);
         let refill = images::pending(&replica.stores).read();
         let known = Known {
@@ -173,6 +174,7 @@ impl Agent {
         let name = format!("backup keys and credentials ({})", key_file.display());
         let open = move || {
             let files = [&key_file, Path::new(&target.ca_file)];
+            // A file that has become unreadable counts as changed, and then fails to open.
             let written = files.map(|file| file.metadata().and_then(|it| it.modified()).ok());
             match cached.filter(|it| it.0.target == target && it.1 == written) {
                 Some(cached) => Ok(cached),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banyan_consensus::{Clock as _, SystemClock, restore};
+use banyan_consensus::{BarrierError, Clock as _, SystemClock, restore};
 use banyan_domain::Position;
 use banyan_domain::registers::attachments::{AttachmentView as _, Upload};
 use banyan_storage::{LogRecord, ReadView};
@@ -18,6 +18,8 @@ use crate::stream::{Gap, Head};
 use crate::{Replica, Repository};
 
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
+/// Replacing a silent leader can outlast one attempt, because nobody sees its connections close.
+const CATCH_UP_ATTEMPTS: u32 = 3;
 const TAKE_OVER: &str =
     "if this cluster is the one to keep, run `banyan backup create --take-over`";
 
@@ -30,6 +32,19 @@ pub(crate) fn payload_of(bytes: &[u8]) -> Result<ArchivedPayload> {
 pub(crate) fn witness(view: &ReadView, index: u64) -> Result<Option<(u64, i64)>> {
     let first = view.audit_from(index, 0, 1).map_err(local)?;
     Ok(first.first().map(|it| (it.position.index, it.time.get())))
+}
+
+/// Repeats a read barrier that has timed out.
+async fn persist<F: Future<Output = std::result::Result<(), BarrierError>>>(
+    attempt: impl Fn() -> F,
+) -> std::result::Result<(), BarrierError> {
+    for _ in 1..CATCH_UP_ATTEMPTS {
+        match attempt().await {
+            Err(BarrierError::Unconfirmed(_) | BarrierError::Behind { .. }) => {}
+            result => return result,
+        }
+    }
+    attempt().await
 }
 
 /// This cluster's place in a repository.
@@ -76,18 +91,15 @@ impl Replica {
     /// Waits until the state has every write acknowledged before now, and returns that time.
     pub(crate) async fn catch_up(&self) -> Result<i64> {
         let now = SystemClock.now().get();
-        let behind =
-            |error| BackupError::Unavailable(format!("the node is not up to date: {error}"));
-        let barrier = self
-            .consensus
-            .barrier(CATCH_UP_TIMEOUT)
-            .await
-            .map_err(behind)?;
-        self.consensus
-            .reach(barrier, CATCH_UP_TIMEOUT)
-            .await
-            .map_err(behind)?;
-        Ok(now)
+        let caught_up = persist(|| self.try_to_catch_up()).await;
+        caught_up.map(|()| now).map_err(|error| {
+            BackupError::Unavailable(format!("the node is not up to date: {error}"))
+        })
+    }
+
+    async fn try_to_catch_up(&self) -> std::result::Result<(), BarrierError> {
+        let barrier = self.consensus.barrier(CATCH_UP_TIMEOUT).await?;
+        self.consensus.reach(barrier, CATCH_UP_TIMEOUT).await
     }
 
     /// Compares `own`, this cluster's history, with what the repository holds.
@@ -159,16 +171,15 @@ impl Replica {
         let index = head.next - 1;
         if self.position()?.0.index < index {
             // Either this node lags, or the cluster has lost entries.
-            if self.catch_up().await.is_err() {
+            if self.try_to_catch_up().await.is_err() {
                 return Ok(true);
             }
             if self.position()?.0.index < index {
                 return Ok(false);
             }
         }
-        if head
-            .witness
-            .is_some_and(|it| self.witness(it.0).is_ok_and(|own| own != Some(it)))
+        if let Some(command) = head.witness
+            && self.witness(command.0)? != Some(command)
         {
             return Ok(false);
         }
@@ -177,6 +188,7 @@ impl Replica {
         };
         if head.last.is_empty() && head.gap_at(index).is_none() {
             let mut reader = repository.read(history.stream(), head, index).await?;
+            // Verification reports a damaged segment.
             let archived = or_damage(reader.next().await)?.ok().flatten();
             if let Some((_, record)) = archived.into_iter().flatten().next() {
                 let (term, bytes) = (record.term, record.payload);
@@ -356,5 +368,31 @@ impl Replica {
         let saved = repository.save_images(self.images.as_ref(), names.clone(), Reuse::Present);
         saved.await?;
         Ok(names)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_barrier_is_repeated_while_no_leader_confirms_it() {
+        let silent = BarrierError::Unconfirmed("no response".into());
+        for (error, failures, succeeds) in [
+            (silent.clone(), CATCH_UP_ATTEMPTS - 1, true),
+            (silent, CATCH_UP_ATTEMPTS, false),
+            (BarrierError::Stopped, 1, false),
+        ] {
+            let made = Cell::new(0);
+            let attempt = || {
+                let fails = made.replace(made.get() + 1) < failures;
+                std::future::ready(if fails { Err(error.clone()) } else { Ok(()) })
+            };
+            assert_eq!(persist(attempt).now_or_never().unwrap().is_ok(), succeeds);
+        }
     }
 }

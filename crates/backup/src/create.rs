@@ -30,6 +30,15 @@ pub(crate) struct Options {
     pub(crate) check_period: Duration,
 }
 
+/// A backup that was taken.
+pub(crate) struct Taken {
+    pub(crate) summary: BackupSummary,
+    /// Set if it starts a history that discards another.
+    pub(crate) report: Option<RestoredState>,
+    /// Set if the repository lacks some of its access records.
+    pub(crate) incomplete: Option<BackupError>,
+}
+
 /// One backup, and what it knows of the repository without reading its objects.
 pub(crate) struct Upload<'a> {
     pub(crate) replica: &'a Replica,
@@ -41,17 +50,14 @@ pub(crate) struct Upload<'a> {
     pub(crate) suspect: BTreeSet<String>,
     /// The acceptances of lost images.
     pub(crate) accepted: &'a BTreeSet<String>,
+    /// Why access records could not be uploaded.
+    pub(crate) incomplete: Option<BackupError>,
     /// The stored sizes of the chunks, lists and parity.
     present: BTreeMap<String, u64>,
 }
 
 impl Replica {
-    /// Also returns a report if the backup starts a history that discards another.
-    pub(crate) async fn create(
-        &self,
-        repository: &Repository,
-        options: Options,
-    ) -> Result<(BackupSummary, Option<RestoredState>)> {
+    pub(crate) async fn create(&self, repository: &Repository, options: Options) -> Result<Taken> {
         self.catch_up().await?;
         let report = Box::pin(self.succeed(repository, options, false)).await?;
         let started_ms = self.catch_up().await?;
@@ -76,6 +82,7 @@ impl Replica {
             previous: backups.manifests.last(),
             suspect: noted.values().cloned().collect(),
             accepted: &backups.accepted,
+            incomplete: None,
             present: BTreeMap::new(),
         };
         if !options.full {
@@ -114,7 +121,18 @@ impl Replica {
         }
         obsolete.extend(noted.into_keys());
         repository.delete_all(&obsolete).await?;
-        Ok((manifest.summary, report))
+        let summary = manifest.summary;
+        let incomplete = upload.incomplete.map(|error| {
+            let id = &summary.id;
+            BackupError::Unavailable(format!(
+                "backup {id} was created, but lacks access records: {error}"
+            ))
+        });
+        Ok(Taken {
+            summary,
+            report,
+            incomplete,
+        })
     }
 }
 

@@ -77,6 +77,7 @@ impl Repository {
         let earlier = |it: &&History| it.branch == history.branch && it.timeline < history.timeline;
         for other in all.iter().filter(earlier) {
             let head = or_damage(self.head(&other.stream()).await)?;
+            // A cluster that runs replaces its damaged head.
             let until = head.ok().flatten().map_or(0, |head| head.complete_ms);
             // A time in the future came from a wrong clock.
             if (history.timeline + 1..=SystemClock.now().get()).contains(&until) {
@@ -91,6 +92,7 @@ impl Repository {
 
     /// Describes a cluster that ran on without being archived after `history`'s archive ended.
     pub(crate) async fn fork(&self, history: History) -> Result<Option<String>> {
+        // While such a cluster runs, it rewrites a damaged note in every round.
         let Ok(Some(fork)) = or_damage(self.find_json::<Fork>(CONFLICT).await)? else {
             return Ok(None);
         };

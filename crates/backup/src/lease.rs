@@ -125,6 +125,7 @@ impl Repository {
                 BackupError::Unavailable(format!("`backup {other}` is running{advice}"))
             };
             let (mut seen, mut since) = (None, Instant::now());
+            // A lock that is gone ends the wait.
             while let Ok(content) = or_damage(self.get(&name).await)? {
                 if content.is_empty() && is_recent(&name) {
                     let url = &self.target.url;

@@ -132,6 +132,7 @@ impl Upload<'_> {
             new.clear();
         } else if let Some((_, list)) = old.filter(|it| trusts_lists && self.is_reusable(it.1)) {
             let listed = or_damage(repository.get_json::<BTreeSet<String>>(list).await)?;
+            // A damaged list vouches for no image.
             let listed = listed.unwrap_or_default();
             new.retain(|it| !listed.contains(it));
         }

@@ -67,18 +67,6 @@ impl Repository {
         }
         Ok(images)
     }
-
-    /// Reads the acceptances that a backup relies on. The next backup rewrites a damaged one.
-    pub(crate) async fn verify_acceptances(&self, manifest: &Manifest) -> Result<()> {
-        let mut result = Ok(());
-        for name in manifest.lists.iter().flat_map(|it| &it.acceptance) {
-            if let Err(cause) = or_damage(self.find_json::<BTreeSet<String>>(name).await)? {
-                self.note_damage(name).await;
-                result = Err(BackupError::Damaged(cause));
-            }
-        }
-        result
-    }
 }
 
 impl Backups {

@@ -33,6 +33,7 @@ impl Repository {
         let refill = |name: String| {
             let has_copy = copies.contains_key(&name);
             async move {
+                // If the repair fails, the repository's copy is stored, and that failure counts.
                 if has_copy && store.repair(&name).await.is_ok() {
                     return Ok(None);
                 }
@@ -94,6 +95,7 @@ pub(crate) async fn claim_for_test(store: &Objects, dry_run: bool) -> Result<()>
     let sites = store.stores();
     for (site, store) in &sites {
         let mut is_used = false;
+        // Without a readable marker, the store must be empty.
         if store.get(TEST_MARKER).await.is_err() {
             for directory in ["cards", "attachments", "access"] {
                 let below = store.directories(directory).await.map_err(unavailable)?;

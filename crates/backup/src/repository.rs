@@ -226,17 +226,16 @@ impl Repository {
         }
     }
 
-    /// Has the next backup replace an object. A reader that may not write leaves no note.
-    pub(crate) async fn note_damage(&self, name: &str) {
-        if let Err(error) = self.put(&damage_note(name), name.as_bytes()).await {
-            tracing::warn!(%error, "cannot mark a damaged backup object for replacement");
-        }
+    /// Has the next backup replace an object.
+    pub(crate) async fn note_damage(&self, name: &str) -> Result<()> {
+        self.put(&damage_note(name), name.as_bytes()).await
     }
 
     /// The objects that were found damaged, by the names of their notes.
     pub(crate) async fn noted_damage(&self) -> Result<BTreeMap<String, String>> {
         let mut noted = BTreeMap::new();
         for note in self.names(DAMAGED).await? {
+            // A damaged note still reports damage, and the next verification names the object again.
             let name = or_damage(self.get(&note).await)?.unwrap_or_default();
             noted.insert(note, String::from_utf8_lossy(&name).into_owned());
         }

@@ -1,6 +1,7 @@
 //! Restores nodes. Every data directory is built and checked before any is replaced.
 
 mod guard;
+pub(crate) mod members;
 mod state;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredOutboxItem;
 use futures::future::BoxFuture;
 
+use self::members::Plan;
 use crate::Repository;
 use crate::error::{BackupError, Result, chain, local, or_damage};
 use crate::history::History;
@@ -44,17 +46,20 @@ pub struct Destination {
     pub directory: PathBuf,
     /// The options of its stores.
     pub options: StoreOptions,
-    /// The new membership, if this is the first voter. Only that node gets the state.
-    pub members: Option<BTreeMap<NodeId, Member>>,
+    /// The members that its topology lists.
+    pub topology: BTreeMap<NodeId, Member>,
     /// The image store.
     pub images: Option<Objects>,
 }
 
+/// Returns those of the given members that are running.
+type Probe = Box<dyn Fn(Vec<Member>) -> BoxFuture<'static, Vec<Probed>> + Send + Sync>;
+
 /// What a restore knows about the cluster, beyond the repository.
 #[derive(Default)]
 pub struct Surroundings {
-    /// Returns the voters that are running.
-    pub probe: Option<Box<dyn Fn() -> BoxFuture<'static, Vec<Probed>> + Send + Sync>>,
+    /// Finds running voters.
+    pub probe: Option<Probe>,
     /// Whether the restored nodes are configured to read this repository.
     pub reads_repository: bool,
     /// The directories of [`RestoreOptions::disks`], with their keys.
@@ -65,6 +70,7 @@ struct Restore<'a> {
     archive: Archive<'a>,
     options: &'a RestoreOptions,
     surroundings: &'a Surroundings,
+    plan: &'a Plan,
     /// The directories that are replaced, and those that earlier restores have replaced.
     replaced: Vec<DiskSource>,
     /// What the first voter's restore has read.
@@ -92,10 +98,12 @@ impl Repository {
         let work = work_of(self, backups, bases[0], options);
         let stagings = nodes.iter().map(|node| node.stage(options, &work));
         let stagings = stagings.collect::<Result<Vec<_>>>()?;
+        let plan = &Box::pin(repository.plan(backups, nodes, options)).await?;
         let mut restore = Restore {
             archive: Archive::new(repository, backups, options.allow_incomplete),
             options,
             surroundings,
+            plan,
             replaced: replaced(nodes, &stagings, bases[0].history),
             seen: Vec::new(),
             report: Restored {
@@ -113,7 +121,7 @@ impl Repository {
                 _ => format!("{cause}; run the same command again to resume"),
             }));
         }
-        built?;
+        let timeline = built?;
         let Restore {
             archive,
             mut report,
@@ -127,7 +135,7 @@ impl Repository {
         }
         let label = SystemClock.now().get().to_string();
         for (node, staging) in nodes.iter().zip(stagings) {
-            if node.members.is_some() {
+            if node.id() == plan.first_voter {
                 report.report = Some(node.directory.join(REPORT));
                 Setting::at(&staging.path(), REPORT)
                     .write(&report)
@@ -137,42 +145,80 @@ impl Repository {
                 .replaced
                 .extend(staging.commit(&label).map_err(local)?);
         }
-        if let Some(state) = report.state.as_ref().filter(|_| !options.test) {
-            self.file_report(seen, state).await;
+        if let Some(state) = report.state.as_ref().filter(|_| !options.test)
+            && let Err(error) = self
+                .file_report(seen, state, Some(plan.begun(timeline)))
+                .await
+        {
+            report.skipped.push(format!(
+                "filing this restore in the repository, where the other nodes' restores look for it: {error}"
+            ));
         }
         Ok(report)
+    }
+
+    async fn plan(
+        &self,
+        backups: &Backups,
+        nodes: &[Destination],
+        options: &RestoreOptions,
+    ) -> Result<Plan> {
+        let none = || BackupError::Invalid("name a node to restore".into());
+        let topology = &nodes.first().ok_or_else(none)?.topology;
+        // A test copy must not get the real cluster's members.
+        let pending = match options.test {
+            true => None,
+            false => self.pending_restore().await?,
+        };
+        let (ids, archived) = (
+            nodes.iter().map(Destination::id),
+            self.roster(backups).await?,
+        );
+        let is_chosen = options.use_topology || options.test;
+        let plan = Plan::new((topology, is_chosen), ids.collect(), archived, pending)?;
+        if !plan.has_first() && !options.disks.is_empty() {
+            let first = &plan.members[&plan.first_voter].name;
+            let cause = format!("only the restore of the first voter, {first}, reads --disk");
+            return Err(BackupError::Invalid(cause));
+        }
+        Ok(plan)
     }
 }
 
 impl<'a> Restore<'a> {
-    /// Builds the new content of every directory.
+    /// Builds the new content of every directory, and returns its timeline.
     async fn build(
         &mut self,
         nodes: &[Destination],
         stagings: &[Staging],
         (bases, work): (&[&'a Manifest], &str),
-    ) -> Result<()> {
-        let (repository, options) = (self.archive.repository, self.options);
-        let guard = Box::pin(repository.guard(self.surroundings, nodes, options)).await?;
+    ) -> Result<i64> {
+        let (repository, options, plan) = (self.archive.repository, self.options, self.plan);
+        let guard = Box::pin(repository.guard(self.surroundings, (nodes, plan), options)).await?;
         self.report.joins_running_cluster = guard.joins;
+        plan.describe(&mut self.report);
+        // A test copy and a dry run file nothing that the next node could find.
+        if !guard.joins && !options.test && !options.dry_run {
+            self.report.skipped.extend(plan.doubt());
+        }
         self.check_choice(bases[0]).await?;
         let staged = || nodes.iter().zip(stagings);
         let outboxes = staged().map(|(node, staging)| self.outbox(node, staging));
         let outboxes = outboxes.collect::<Result<Vec<_>>>()?;
-        for store in nodes.iter().filter_map(|it| it.images.as_ref()) {
+        let first = nodes.iter().filter(|it| it.id() == plan.first_voter);
+        for store in first.filter_map(|it| it.images.as_ref()) {
             if options.test {
                 crate::refill::claim_for_test(store, options.dry_run).await?;
             }
         }
-        let has_first = nodes.iter().any(|node| node.members.is_some());
         for ((node, staging), outbox) in staged().zip(outboxes) {
             let (path, this) = (&staging.path(), &mut *self);
             let build = |stores: Stores| async move {
-                if let Some(members) = &node.members {
+                if node.id() == plan.first_voter {
                     let work = (!options.dry_run).then_some(work);
                     mark_resumable(path, work).map_err(local)?;
-                    Box::pin(this.state(node, &stores, bases, members)).await?;
-                } else if !has_first && !options.test {
+                    Box::pin(this.state(node, &stores, bases)).await?;
+                } else if !plan.has_first() && !options.test {
                     Box::pin(this.check_disk(node, path)).await?;
                 }
                 stores.outbox().adopt(outbox).map_err(local)?;
@@ -186,7 +232,8 @@ impl<'a> Restore<'a> {
             };
             with_stores(path, &node.identity, &node.options, build).await?;
         }
-        repository.check_still_quiet(&guard).await
+        repository.check_still_quiet(&guard).await?;
+        Ok(guard.timeline)
     }
 
     /// Refuses to replace, without the first voter, a disk whose last writes exist nowhere else.
@@ -206,7 +253,8 @@ impl<'a> Restore<'a> {
         );
         if !self.options.force && !self.report.joins_running_cluster {
             return Err(BackupError::Invalid(format!(
-                "{cause}. Restore the first voter first, with --disk and a copy of this directory if its own disk lacks them. To give them up, pass --force"
+                "{cause}. Restore the first voter, {}, first, with --disk and a copy of this directory if its own disk lacks them. To give them up, pass --force",
+                self.report.first_voter
             )));
         }
         let skipped = &mut self.report.skipped;
@@ -295,9 +343,14 @@ fn offer_older<T>(result: Result<T>, older: Option<&Manifest>) -> Result<T> {
 }
 
 impl Destination {
+    const fn id(&self) -> NodeId {
+        NodeId(self.identity.node)
+    }
+
     fn as_source(&self) -> DiskSource {
         DiskSource {
             name: format!("the disk of {}", self.name),
+            node: self.id(),
             directory: self.directory.clone(),
             options: self.options.clone(),
         }
@@ -326,13 +379,11 @@ fn replaced(nodes: &[Destination], stagings: &[Staging], history: History) -> Ve
     let mut sources = Vec::from_iter(nodes.iter().map(Destination::as_source));
     for (node, staging) in nodes.iter().zip(stagings) {
         let mut earlier = staging.replaced();
-        earlier.retain(|it| {
-            timeline_of(it)
-                .read()
-                .is_ok_and(|it| it >= history.timeline)
-        });
+        // One whose timeline is unreadable stays, so that the report lists it as unread.
+        earlier.retain(|it| !timeline_of(it).read().is_ok_and(|it| it < history.timeline));
         sources.extend(earlier.into_iter().map(|directory| DiskSource {
             name: directory.display().to_string(),
+            node: node.id(),
             directory,
             options: node.options.clone(),
         }));

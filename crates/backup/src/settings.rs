@@ -110,6 +110,7 @@ pub(crate) fn is_private_tmp(directory: &Path) -> bool {
         std::fs::read_to_string("/proc/self/mountinfo"),
         without_links(directory),
     );
+    // Without `/proc` there is no systemd, and so no private directory.
     mounts.unwrap_or_default().lines().any(|line| {
         matches!(Vec::from_iter(line.split(' '))[..], [_, _, _, source, point, ..]
             if source.contains("/systemd-private-") && path.starts_with(point))

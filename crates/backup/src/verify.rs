@@ -48,6 +48,8 @@ struct Verification<'a> {
     access: Expected,
     /// The first damage. Reading goes on, so that all damaged objects are noted.
     damage: Option<String>,
+    /// Why damage could not be noted.
+    unmarked: Option<BackupError>,
 }
 
 impl Repository {
@@ -87,7 +89,9 @@ impl Repository {
         }
         for name in spares {
             if or_damage(self.get(&name).await)?.is_err() {
-                self.note_damage(&name).await;
+                if let Err(error) = self.note_damage(&name).await {
+                    catalogue.unmarked.push(format!("{name}: {error}"));
+                }
                 catalogue
                     .warnings
                     .push(format!("the spare copy {name} is damaged or missing"));
@@ -134,12 +138,17 @@ impl Repository {
             ends: BTreeMap::new(),
             access: Expected::default(),
             damage: None,
+            unmarked: None,
         };
         for manifest in selected {
             it.backup(manifest).await?;
         }
-        let acceptances = self.verify_acceptances(newest).await;
-        it.keep(acceptances)?;
+        for name in newest.lists.iter().flat_map(|it| &it.acceptance) {
+            let read = self.find_json::<BTreeSet<String>>(name).await;
+            if it.keep(read)?.is_none() {
+                it.note(name).await;
+            }
+        }
         // Lists that are not due are not read.
         if sample.is_some() {
             let listed = self.find_objects(newest).await;
@@ -151,15 +160,19 @@ impl Repository {
                 it.backup(newest).await?;
             }
         }
-        let chains = self.chains(it.access).await?;
+        let chains = self.chains(std::mem::take(&mut it.access)).await?;
         let total = chains.iter().map(|chain| chain.end()).sum();
         for chain in &chains {
             if let Err(cause) = or_damage(chain.verify(self, sample, total).await)? {
-                self.note_damage(&object_of(chain.id)).await;
+                it.note(&object_of(chain.id)).await;
                 it.damage.get_or_insert(cause);
             }
         }
-        it.damage.map(BackupError::Damaged).map_or(Ok(()), Err)
+        let unmarked = it.unmarked.map_or(String::new(), |error| {
+            format!("; the damage could not be marked ({error}), so only `banyan backup create --full` replaces it")
+        });
+        it.damage
+            .map_or(Ok(()), |cause| Err(BackupError::Damaged(cause + &unmarked)))
     }
 
     /// Fails if the newest backup may not be the one that an operator means.
@@ -209,6 +222,7 @@ impl Repository {
             backups: manifests.iter().map(|it| it.summary.clone()).collect(),
             archived_until: timestamp(until),
             warnings,
+            unmarked: Vec::new(),
         })
     }
 }
@@ -230,7 +244,7 @@ impl<'a> Verification<'a> {
                 let is_needed = self.newest.image_lists.contains(list);
                 match self.keep(names)? {
                     Some(names) => self.images(names, is_needed).await?,
-                    None if is_needed => self.repository.note_damage(list).await,
+                    None if is_needed => self.note(list).await,
                     None => {}
                 }
             }
@@ -240,6 +254,12 @@ impl<'a> Verification<'a> {
         let named = |cause| format!("{cause} (backup {})", manifest.summary.id);
         self.damage = earlier.or(self.damage.take().map(named));
         Ok(())
+    }
+
+    async fn note(&mut self, name: &str) {
+        if let Err(error) = self.repository.note_damage(name).await {
+            self.unmarked = Some(error);
+        }
     }
 
     /// Remembers damage instead of failing.
@@ -295,7 +315,7 @@ impl<'a> Verification<'a> {
                         None => {
                             is_whole = false;
                             if is_needed {
-                                repository.note_damage(&name).await;
+                                self.note(&name).await;
                             }
                         }
                     }
@@ -339,7 +359,7 @@ impl<'a> Verification<'a> {
         let mut reads = stream::iter(names).map(read).buffered(images::CONCURRENCY);
         while let Some((result, name)) = reads.next().await {
             if self.keep(result)?.is_none() && is_needed {
-                repository.note_damage(&name).await;
+                self.note(&name).await;
             }
         }
         Ok(())

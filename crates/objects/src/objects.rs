@@ -173,6 +173,7 @@ impl Objects {
     }
 
     /// The full names of the directories directly below one, at any site. Some may be empty.
+    /// Fails if no site answers. [`Self::list`] names the sites that do not.
     pub async fn directories(&self, parent: &str) -> Result<BTreeSet<String>, Error> {
         let path = parse_name(parent)?;
         let replies = gather(&self.sites, self.sites.len(), |site| {

@@ -115,6 +115,7 @@ impl CredentialProvider for Credentials {
             let read = move || read_credentials(&file);
             let read = resource.run_within(CREDENTIALS_TIMEOUT, read).await;
             let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+            // The file may be half written. If the last credentials have expired, the request fails.
             if let Ok(Ok(current)) = read {
                 *last = current;
             }

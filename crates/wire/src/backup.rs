@@ -116,6 +116,8 @@ pub struct RestoreOptions {
     pub ignore_outbox: bool,
     /// Other surviving data directories to read, or the configuration files of their nodes.
     pub disks: Vec<PathBuf>,
+    /// Take the members from the topology, although it predates a change in the backup.
+    pub use_topology: bool,
 }
 
 /// The content of a repository.
@@ -129,6 +131,9 @@ pub struct Catalogue {
     /// Damage that was found. After a verification, it is in spare copies only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The damaged spare copies that a verification could not mark for replacement, and why.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unmarked: Vec<String>,
 }
 
 /// The result of a restore.
@@ -140,6 +145,21 @@ pub struct Restored {
     pub backup: String,
     /// The restored nodes.
     pub nodes: Vec<String>,
+    /// The node that gets the registry. The others copy from it.
+    #[serde(default)]
+    pub first_voter: String,
+    /// Whether this restore or an earlier one is known to have given it the registry.
+    #[serde(default)]
+    pub first_voter_restored: bool,
+    /// The members of the restored cluster.
+    #[serde(default)]
+    pub members: Vec<String>,
+    /// Whether they are the backup's, because the topology predates a change of members.
+    #[serde(default)]
+    pub outdated_topology: bool,
+    /// The backup's members that the topology omits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub omitted_members: Vec<String>,
     /// Absent unless the first voter is among the nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<RestoredState>,
@@ -147,7 +167,7 @@ pub struct Restored {
     pub access_records: u64,
     /// The directories that now hold the nodes' previous data.
     pub replaced: Vec<PathBuf>,
-    /// The damage that was tolerated.
+    /// The damage that was tolerated, and the work that was left undone.
     pub skipped: Vec<String>,
     /// The damage that was worked around without loss.
     #[serde(default)]

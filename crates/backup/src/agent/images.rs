@@ -71,7 +71,7 @@ impl Agent {
         repository.check_exists().await?;
         for name in &lost {
             if repository.needs_upload(name).await? {
-                repository.note_damage(name).await;
+                repository.note_damage(name).await?;
             }
         }
         Ok(lost)
@@ -99,7 +99,10 @@ impl Agent {
                     let store = required(replica.images.as_ref())?;
                     for (name, _) in repository.refill(store, page, names).await? {
                         // The next backup then reports it until an operator accepts the loss.
-                        repository.note_damage(&name).await;
+                        // A read-only repository must not stop the refill, which fails below.
+                        if let Err(error) = repository.note_damage(&name).await {
+                            tracing::warn!(%error, "cannot mark a lost image in the repository");
+                        }
                         progress.lost_images += 1;
                     }
                 }

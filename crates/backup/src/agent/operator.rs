@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_wire::backup::RestoredState;
-use banyan_wire::v1::{BackupSummary, RunBackupRequest, RunBackupResponse};
+use banyan_wire::v1::{RunBackupRequest, RunBackupResponse};
 use tokio::sync::watch;
 
 use super::{Agent, is_at, vanished};
 use crate::Repository;
-use crate::create::Options;
+use crate::create::{Options, Taken};
 use crate::error::{BackupError, Result, local};
 use crate::lease::Lock;
 
@@ -61,6 +61,7 @@ impl Agent {
             response.report = encode(report)?;
             return Ok(());
         }
+        let mut incomplete = None;
         if request.snapshot {
             if !replica.voter {
                 return Err(BackupError::Invalid(
@@ -74,7 +75,9 @@ impl Agent {
                 take_over: request.take_over,
                 ..Default::default()
             };
-            let (backup, report) = self.back_up(&repository, options).await?;
+            let taken = self.back_up(&repository, options).await?;
+            let (backup, report) = (taken.summary, taken.report);
+            incomplete = taken.incomplete;
             if backup.images_missing > 0 {
                 let backups = repository.backups().await?;
                 let manifest = backups.select(Some(&backup.id))?[0];
@@ -96,7 +99,7 @@ impl Agent {
             reason = "the survey records its failure in the status"
         )]
         let _ = self.survey(true).await;
-        archived.map(drop)
+        incomplete.map_or(archived.map(drop), Err)
     }
 
     /// Takes a backup, and creates the repository if there never was one. Hold `locking`.
@@ -104,7 +107,7 @@ impl Agent {
         &self,
         repository: &Repository,
         mut options: Options,
-    ) -> Result<(BackupSummary, Option<RestoredState>)> {
+    ) -> Result<Taken> {
         let replica = &self.replica;
         (options.interval, options.check_period) = (self.interval(), self.schedule.check_period);
         match repository.check_exists().await {
@@ -123,9 +126,10 @@ impl Agent {
         }
         self.known().locked = Some(repository.clone());
         let create = Box::pin(replica.create(repository, options));
-        let (backup, report) = repository.locked(Lock::Create, create).await?;
+        let taken = repository.locked(Lock::Create, create).await?;
+        let backup = &taken.summary;
         tracing::info!(id = backup.id, position = backup.position, "backup created");
-        Ok((backup, report))
+        Ok(taken)
     }
 
     async fn plan_take_over(&self, repository: &Repository) -> Result<Option<RestoredState>> {

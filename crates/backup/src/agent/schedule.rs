@@ -33,7 +33,7 @@ impl Agent {
                 scheduled: true,
                 ..Default::default()
             };
-            Box::pin(self.back_up(&repository, options)).await?;
+            let taken = Box::pin(self.back_up(&repository, options)).await?;
             if survey.damage.is_some() {
                 self.known().repaired = Some(Instant::now());
             }
@@ -42,7 +42,7 @@ impl Agent {
             if requested {
                 repository.backups().await?.check_images()?;
             }
-            Ok(true)
+            taken.incomplete.map_or(Ok(true), Err)
         })
     }
 

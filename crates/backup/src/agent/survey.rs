@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::archiving::TAKEOVER_INTERVALS;
 use super::{Agent, age, vanished};
 use crate::Repository;
-use crate::error::{BackupError, Result, damaged, or_damage};
+use crate::error::{BackupError, Result, damaged, local, or_damage};
 use crate::history::History;
 use crate::manifest::{Manifest, spare};
 use crate::repository::DAMAGED;
@@ -90,13 +90,13 @@ impl Agent {
         drop(known);
         let is_sound = survey.conflict.is_none() && survey.damage.is_none();
         let newest_ms = survey.newest.filter(|_| is_sound).map(|it| it.started_ms);
+        // A state that cannot be read may have data.
         let has_data = || {
             let counters = self
                 .replica
                 .view()
-                .ok()
-                .and_then(|view| view.counters().ok());
-            counters.is_some_and(|it| it.records() > 0)
+                .and_then(|it| it.counters().map_err(local));
+            !counters.is_ok_and(|it| it.records() == 0)
         };
         let is_watched = !survey.url.is_empty() && (survey.is_done || failure.is_some());
         let (max_age, mut stale) = (self.schedule.max_age, None);
@@ -231,6 +231,7 @@ impl Agent {
             survey.damage = survey.damage.take().or(listing.damage.clone());
             survey.listing = Some(listing);
             survey.has_gap = self.has_gap(&head, survey.newest.as_ref(), applied.index);
+            // A damaged record makes a verification due, which replaces it.
             survey.verified = or_damage(repository.find_json(VERIFIED).await)?
                 .ok()
                 .flatten();

@@ -118,7 +118,7 @@ impl Agent {
         })
     }
 
-    /// The repository that a node uses, if any.
+    /// The repository that a node uses, if any. The job `archive` reports a failure to find out.
     #[must_use]
     pub fn target_in_use(&self) -> Option<BackupTarget> {
         self.target().ok()?

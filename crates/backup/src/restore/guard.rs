@@ -14,6 +14,7 @@ use banyan_storage::{TEST_TIMELINE, timeline_of};
 use banyan_wire::backup::RestoreOptions;
 use tokio::time::{Instant, sleep};
 
+use super::members::Plan;
 use super::{Destination, Surroundings};
 use crate::Repository;
 use crate::error::{BackupError, Result, or_damage};
@@ -52,18 +53,27 @@ impl Repository {
     pub(super) async fn guard(
         &self,
         surroundings: &Surroundings,
-        nodes: &[Destination],
+        (nodes, plan): (&[Destination], &Plan),
         options: &RestoreOptions,
     ) -> Result<Guard> {
         let progress = self.progress().await?;
-        let has_first = nodes.iter().any(|node| node.members.is_some());
+        let has_first = plan.has_first();
         let unguarded = |timeline| Guard {
             timeline,
             joins: false,
             quiet: None,
         };
         let probed = match &surroundings.probe {
-            Some(probe) if !options.dry_run && (options.test || !options.force) => probe().await,
+            Some(probe) if !options.dry_run && (options.test || !options.force) => {
+                probe(
+                    plan.members
+                        .values()
+                        .filter(|it| it.voter)
+                        .cloned()
+                        .collect(),
+                )
+                .await
+            }
             _ => Vec::new(),
         };
         if options.test {
@@ -145,6 +155,7 @@ impl Repository {
         let mut all = Progress::default();
         for history in self.histories().await? {
             (all.highest, all.current) = (all.highest.max(history.timeline), history.timeline);
+            // A live cluster replaces a damaged head, which then counts as progress.
             if let Ok(Some(head)) = or_damage(self.head(&history.stream()).await)? {
                 (all.records, all.interval_ms) = (all.records + head.next, head.interval_ms);
                 all.written_ms = all.written_ms.max(head.complete_ms);
@@ -195,7 +206,8 @@ impl Progress {
 }
 
 impl Destination {
-    /// Whether the node has data from before the restore that began `timeline`.
+    /// Whether the node has data from before the restore that began `timeline`. If that is unreadable,
+    /// the node may not join, so its restore is refused.
     fn predates(&self, timeline: i64) -> bool {
         let own = timeline_of(&self.directory).read();
         self.directory.join("identity.json").exists()

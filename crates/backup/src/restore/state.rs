@@ -1,11 +1,11 @@
 //! Rebuilds the first voter's state from a backup, the archive and the surviving disks.
 
-use std::collections::BTreeMap;
-
-use banyan_consensus::{Member, copy_state, restore};
-use banyan_domain::{FeatureLevel, NodeId};
+use banyan_consensus::{copy_state, restore};
+use banyan_domain::FeatureLevel;
+use banyan_domain::engine::Feature;
 use banyan_storage::{StateStore, Stores, mark_resumable};
-use banyan_wire::backup::Until;
+use banyan_wire::backup::{RestoredState, Until};
+use banyan_wire::internal_v1::ClusterFacts;
 use banyan_wire::json::timestamp;
 
 use super::{Destination, Restore, offer_older};
@@ -24,13 +24,8 @@ impl<'a> Restore<'a> {
         node: &Destination,
         stores: &Stores,
         bases: &[&'a Manifest],
-        members: &BTreeMap<NodeId, Member>,
     ) -> Result<()> {
-        let (state, path, id) = (
-            &stores.state,
-            stores.directory(),
-            NodeId(node.identity.node),
-        );
+        let (state, path, id) = (&stores.state, stores.directory(), node.id());
         let base = self.install_first(state, bases).await?;
         let mut disks = self.open_disks(node, stores, base).await?;
         let mut ledger = Ledger::private(state, id);
@@ -59,11 +54,9 @@ impl<'a> Restore<'a> {
             .discard(&mut succession, (state, base.history))
             .await?;
         if let Some(time) = self.archive.describe(&mut succession.report).await? {
-            let sources = &succession.report.sources;
-            let is_read = |it: &&Member| sources.contains_key(&format!("the disk of {}", it.name));
-            let unread = members.values().filter(|it| it.voter && !is_read(it));
-            let unread = Vec::from_iter(unread.map(|it| it.name.as_str())).join(", ");
-            let cause = format!("writes after {time} that reached only the disks of {unread}");
+            let unread = self.unread_voters(&succession.report);
+            let cause =
+                format!("writes after {time} that reached only the previous disks of {unread}");
             succession
                 .report
                 .unknown
@@ -89,8 +82,23 @@ impl<'a> Restore<'a> {
                 self.archive.tolerate(Err(BackupError::Damaged(cause)))?;
             }
         }
-        let begun = restore::begin(stores, id, members, incarnation).await;
+        // An outdated topology may not describe every member's site.
+        let mut known = ClusterFacts::default();
+        if self.plan.is_archived && Feature::ClusterFacts.is_on(ledger.features()?) {
+            known.members.clone_from(&self.plan.archived.facts.members);
+        }
+        let begun = restore::begin(stores, id, &self.plan.members, known, incarnation).await;
         begun.map(drop).map_err(local)
+    }
+
+    /// The names of the archived voters whose disks are not among the report's sources.
+    fn unread_voters(&self, report: &RestoredState) -> String {
+        let disks = self.replaced.iter().chain(&self.surroundings.disks);
+        let read = disks.filter(|it| report.sources.get(&it.name) > Some(&0));
+        let read = Vec::from_iter(read.map(|it| it.node));
+        let archived = self.plan.archived.members.values();
+        let unread = archived.filter(|it| it.voter && !read.contains(&it.node));
+        Vec::from_iter(unread.map(|it| it.name.as_str())).join(", ")
     }
 
     /// Installs the first backup or, if the options allow it, the first that is not damaged.

@@ -20,6 +20,7 @@ use crate::archive::payload_of;
 use crate::error::{BackupError, Result, chain, damaged, local, or_damage};
 use crate::history::History;
 use crate::manifest::{Backups, Manifest};
+use crate::restore::members::Begun;
 use crate::restore::with_stores;
 
 /// What reports call the repository.
@@ -32,6 +33,9 @@ struct Filed {
     /// How far it has read each history, in the archive or on a disk.
     seen: Vec<(History, u64)>,
     state: RestoredState,
+    /// Set by a restore, except in release 0.4 and earlier.
+    #[serde(default)]
+    begun: Option<Begun>,
 }
 
 /// Reads the histories of a repository.
@@ -270,23 +274,49 @@ impl Repository {
         state.install(verified).await.map(drop).map_err(local)
     }
 
-    /// Files a report. Without it, later commands only repeat work, so a failure is only logged.
-    pub(crate) async fn file_report(&self, seen: Vec<(History, u64)>, state: &RestoredState) {
+    /// Files a report for later successions, and for the restores of the other nodes.
+    pub(crate) async fn file_report(
+        &self,
+        seen: Vec<(History, u64)>,
+        state: &RestoredState,
+        begun: Option<Begun>,
+    ) -> Result<()> {
         let name = format!("{REPORTS}/{}", SystemClock.now().get());
         let state = state.clone();
-        if let Err(error) = self.put_json(&name, &Filed { seen, state }).await {
-            tracing::warn!(%error, "cannot file a report in the backup repository");
+        self.put_json(&name, &Filed { seen, state, begun }).await
+    }
+
+    /// Files the report of a recovery or take-over, which is complete without that. A failure is
+    /// entered in the report.
+    pub(crate) async fn try_to_file(&self, seen: Vec<(History, u64)>, state: &mut RestoredState) {
+        if let Err(error) = self.file_report(seen, state, None).await {
+            state.unknown.push(format!(
+                "whether a later restore reports the same losses again, because this report could not be filed: {error}"
+            ));
         }
+    }
+
+    /// Without a damaged report, a later command only repeats work or asks for `--force`.
+    async fn filed(&self) -> Result<Vec<Filed>> {
+        let mut all = Vec::new();
+        for name in self.names(REPORTS).await? {
+            all.extend(or_damage(self.get_json::<Filed>(&name).await)?);
+        }
+        Ok(all)
     }
 
     /// How far earlier successions have read each history.
     pub(crate) async fn seen(&self) -> Result<Vec<(History, u64)>> {
-        let mut seen = Vec::new();
-        for name in self.names(REPORTS).await? {
-            let filed = or_damage(self.get_json::<Filed>(&name).await)?;
-            seen.extend(filed.into_iter().flat_map(|it| it.seen));
-        }
-        Ok(seen)
+        let filed = self.filed().await?.into_iter();
+        Ok(filed.flat_map(|it| it.seen).collect())
+    }
+
+    /// The latest restore of a first voter, unless a cluster has archived since.
+    pub(crate) async fn pending_restore(&self) -> Result<Option<Begun>> {
+        let archived = self.histories().await?.iter().map(|it| it.timeline).max();
+        let begun = self.filed().await?.into_iter().filter_map(|it| it.begun);
+        let latest = begun.max_by_key(|it| it.timeline);
+        Ok(latest.filter(|it| Some(it.timeline) > archived))
     }
 
     /// Whether a disk has commands that are neither archived nor known to a succession.

@@ -26,6 +26,8 @@ use crate::manifest::CHUNK_BYTES;
 pub struct DiskSource {
     /// What the report calls it.
     pub name: String,
+    /// The node whose data it holds.
+    pub node: NodeId,
     /// Its path.
     pub directory: PathBuf,
     /// The options of its stores, with its master key.
@@ -76,14 +78,20 @@ impl Disk {
         }
     }
 
-    fn entry(&self, index: u64) -> Option<LogRecord> {
-        let is_held = self.log.bounds().purged < Some(index);
-        let found = is_held.then(|| self.log.read(index..index + 1, 1).ok()?.pop());
-        found.flatten().filter(|it| it.index == index)
+    fn entry(&self, index: u64) -> Result<Option<LogRecord>> {
+        if self.log.bounds().purged >= Some(index) {
+            return Ok(None);
+        }
+        let found = self.log.read(index..index + 1, 1).map_err(local)?.pop();
+        Ok(found.filter(|it| it.index == index))
     }
 
+    /// False if an entry cannot be read, so that both disks remain sources.
     fn includes(&self, other: &Self) -> bool {
-        let [ours, theirs] = [self, other].map(|it| it.entry(other.last).map(|it| hash_of(&it)));
+        let hash = |disk: &Self| disk.entry(other.last).map(|it| it.map(|it| hash_of(&it)));
+        let (Ok(ours), Ok(theirs)) = (hash(self), hash(other)) else {
+            return false;
+        };
         let is_equal = match ours.zip(theirs) {
             Some((ours, theirs)) => ours == theirs,
             None => self.incarnation == other.incarnation,
@@ -111,6 +119,7 @@ impl Disk {
     pub(crate) fn has_commands_after(&self, index: u64) -> Result<bool> {
         let mut next = index + 1;
         if self.log.bounds().purged >= Some(next) {
+            // A state that cannot be read may have some.
             let view = self.state.as_ref().and_then(|it| it.view().ok());
             let first = view.and_then(|it| it.audit_from(next, 0, 1).ok());
             if first.is_none_or(|it| !it.is_empty()) {
@@ -131,13 +140,18 @@ impl Disk {
         Ok(false)
     }
 
-    /// Where its committed state parts from `own`; `None` if it cannot be read.
+    /// Where its committed state parts from `own`; `None` if it cannot be read. The disk is then
+    /// judged by its log, and reported if that goes further.
     pub(crate) fn parting(&self, own: &ReadView) -> Option<Parting> {
         Parting::of(own, &self.state.as_ref()?.view().ok()?).ok()
     }
 
-    /// Whether its log has the ledger's last entry, and more.
-    fn continues(&self, ledger: &Ledger<'_>, own: &ReadView) -> bool {
+    /// The term and index at which its log ends, if it has the ledger's last entry and more.
+    fn continuation(
+        &self,
+        ledger: &Ledger<'_>,
+        own: &ReadView,
+    ) -> Result<Option<(Option<u64>, u64)>> {
         let at = ledger.position();
         let is_same = |it: LogRecord| {
             it.term == at.term && ledger.last_hash.is_none_or(|hash| hash == hash_of(&it))
@@ -146,9 +160,12 @@ impl Disk {
         let is_forked = |it: Parting| it.own_goes_on && it.other_goes_on;
         let has_entry = match self.log.bounds().purged == Some(at.index) {
             true => self.state.is_some(),
-            false => self.entry(at.index).is_some_and(is_same),
+            false => self.entry(at.index)?.is_some_and(is_same),
         };
-        self.last > at.index && has_entry && !self.parting(own).is_some_and(is_forked)
+        if self.last <= at.index || !has_entry || self.parting(own).is_some_and(is_forked) {
+            return Ok(None);
+        }
+        Ok(Some((self.entry(self.last)?.map(|it| it.term), self.last)))
     }
 
     /// Applies the rest of its log to its state.
@@ -263,6 +280,7 @@ impl Disks {
         };
         let mut disk = Disk::of_log(name.clone(), shadow.log.clone(), history);
         (disk.incarnation, disk.is_covered) = (None, false);
+        // Without its state the log still counts, and `discard` reports what it has beyond the rest.
         if let Ok(state) = &shadow.state
             && catch_up(&shadow.log, state).await.is_ok()
         {
@@ -289,13 +307,22 @@ impl Disks {
         until: Until,
     ) -> Result<bool> {
         let own = ledger.view()?;
-        let fitting = self.all.iter().filter(|it| {
-            let is_recovered = is_newest && it.timeline == history.timeline && it.is_after(history);
-            (it.is_of(history) || is_recovered) && it.continues(ledger, &own)
-        });
+        let mut fitting = Vec::new();
+        for disk in &self.all {
+            let is_recovered =
+                is_newest && disk.timeline == history.timeline && disk.is_after(history);
+            if !disk.is_of(history) && !is_recovered {
+                continue;
+            }
+            match disk.continuation(ledger, &own) {
+                Ok(end) => fitting.extend(end.map(|it| (it, disk))),
+                Err(error) => self
+                    .unknown
+                    .push(format!("what the log on {} has: {error}", disk.name)),
+            }
+        }
         // As in an election, a later term counts for more than length.
-        let end = |it: &&Disk| (it.entry(it.last).map(|it| it.term), it.last);
-        let Some(disk) = fitting.rev().max_by_key(end) else {
+        let Some((_, disk)) = fitting.into_iter().rev().max_by_key(|it| it.0) else {
             return Ok(false);
         };
         let before = ledger.position();

@@ -148,12 +148,12 @@ impl Recovery<'_> {
                 None => install_recovery(stores, node, state).await,
             };
             written.map_err(local)?;
-            let file = Setting::at(stores.directory(), REPORT);
-            file.write(&report).map_err(local)?;
             if let Some(archive) = archive {
                 let seen = archive.seen_with(&disks);
-                archive.repository.file_report(seen, &report).await;
+                archive.repository.try_to_file(seen, &mut report).await;
             }
+            let file = Setting::at(stores.directory(), REPORT);
+            file.write(&report).map_err(local)?;
         }
         Ok((Position { term, index }, report))
     }
@@ -219,24 +219,18 @@ impl Recovery<'_> {
             return Ok(None);
         }
         let mut log = repository.read(history.stream(), &head, at.index).await?;
-        let first = or_damage(log.next().await)?.ok().flatten();
-        let is_same = first
-            .into_iter()
-            .flatten()
-            .next()
-            .is_none_or(|(index, it)| {
-                let (term, bytes) = (it.term, it.payload);
-                let own = self
-                    .stores
-                    .log
-                    .read(index..index + 1, 1)
-                    .unwrap_or_default();
-                let archived = hash_of(&LogRecord { index, term, bytes });
-                term == at.term
-                    && own
-                        .iter()
-                        .all(|it| it.index != index || hash_of(it) == archived)
-            });
+        // The replay reports damage.
+        let batch = or_damage(log.next().await)?.ok().flatten();
+        let Some((index, first)) = batch.into_iter().flatten().next() else {
+            return Ok(Some(history));
+        };
+        let (term, bytes) = (first.term, first.payload);
+        let archived = hash_of(&LogRecord { index, term, bytes });
+        let own = self.stores.log.read(index..index + 1, 1).map_err(local)?;
+        let is_same = term == at.term
+            && own
+                .iter()
+                .all(|it| it.index != index || hash_of(it) == archived);
         Ok(is_same.then_some(history))
     }
 
@@ -288,24 +282,28 @@ impl Recovery<'_> {
                 "the archive or another disk has {count} later writes that do not continue this node's log. To keep them, restore instead (docs/backup.md#restore). To give them up, pass --discard-later"
             )));
         }
-        let mut unread = Vec::new();
-        for (id, member) in &self.remains.members {
-            let (name, is_lost) = (&member.name, self.lost.contains(id));
-            let running = self.running.iter().find(|it| it.node == *name);
+        let (mut ahead, mut unread) = (Vec::new(), Vec::new());
+        let others = self.remains.members.iter();
+        for (id, member) in others.filter(|it| it.0.get() != self.identity.node) {
+            let name = member.name.as_str();
+            let running = self.running.iter().find(|it| it.node == name);
             let reply = running.map(|it| &it.reply).filter(|it| it.last_index > 0);
-            let is_ahead = reply.map(|it| (it.last_term, it.last_index) > (end.term, end.index));
-            if is_ahead == Some(true) && !is_lost {
-                return Err(BackupError::Invalid(format!(
-                    "{name} has a longer log, and would diverge. Stop it and pass its data directory with --disk, recover from it if it votes, or add it to --lost"
-                )));
+            let disk = self.disks.iter().find(|it| it.node == *id);
+            let read = disk.and_then(|it| succession.report.sources.get(&it.name));
+            let is_ahead = reply
+                .map(|it| (it.last_term, it.last_index) > (end.term, end.index))
+                .or(read.map(|last| *last > end.index));
+            if is_ahead == Some(true) && !self.lost.contains(id) {
+                ahead.push(name);
+            } else if is_ahead != Some(false) && read.is_none() {
+                unread.push(name);
             }
-            let is_read = succession
-                .report
-                .sources
-                .contains_key(&format!("the disk of {name}"));
-            if is_ahead != Some(false) && !is_read {
-                unread.push(name.as_str());
-            }
+        }
+        if !ahead.is_empty() {
+            return Err(BackupError::Invalid(format!(
+                "these nodes have a longer log than the recovery keeps, and would diverge: {}. Stop the one with the longest and pass its data directory with --disk, recover from it if it votes, or add them to --lost",
+                ahead.join(", ")
+            )));
         }
         if !unread.is_empty() {
             let (index, names) = (end.index, unread.join(", "));

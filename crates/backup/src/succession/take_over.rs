@@ -102,7 +102,7 @@ impl Replica {
             let name = if is_unasked { LOSS_REPORT } else { REPORT };
             let file = Setting::at(self.stores.directory(), name);
             file.write(&report).map_err(local)?;
-            repository.file_report(seen, &report).await;
+            repository.try_to_file(seen, &mut report).await;
             let discarded: u64 = report.discarded.values().sum();
             tracing::warn!(
                 report = name,

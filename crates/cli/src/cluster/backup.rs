@@ -190,13 +190,12 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             output.answer(&found, || describe(&found));
         }
         Command::Verify { access, backup } => {
-            let found = execute(&access.source_or_deployed(global), Action::Verify(backup)).await?;
-            output.answer(&found, || {
-                describe(&found) + match found.warnings.is_empty() {
-                    true => "\nEverything is intact.",
-                    false => "\nEverything that a restore needs is intact. `banyan backup create` renews the newest spare copies.",
-                }
-            });
+            let source = access.source_or_deployed(global);
+            let found: Catalogue = execute(&source, Action::Verify(backup)).await?;
+            output.answer(&found, || describe(&found) + &verdict(&found));
+            if !found.unmarked.is_empty() {
+                return Ok(Exit::Partial);
+            }
         }
         Command::Prune {
             access,
@@ -232,6 +231,19 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
     }
     Ok(Exit::Done)
+}
+
+fn verdict(verified: &Catalogue) -> String {
+    if verified.warnings.is_empty() {
+        return "\nEverything is intact.".into();
+    }
+    let unmarked = verified.unmarked.iter();
+    let unmarked =
+        String::from_iter(unmarked.map(|it| format!("\nNot marked for replacement: {it}")));
+    let option = if unmarked.is_empty() { "" } else { " --full" };
+    format!(
+        "{unmarked}\nEverything that a restore needs is intact. `banyan backup create{option}` renews the newest spare copies."
+    )
 }
 
 fn describe(catalogue: &Catalogue) -> String {

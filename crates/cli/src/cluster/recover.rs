@@ -53,7 +53,7 @@ pub(crate) struct Shape {
     silent: Vec<String>,
     /// The node to go on from.
     from: String,
-    /// Learners with a longer log than that: no voter has what is in it, and they have to be taken out, too.
+    /// Learners with a longer log than that: no voter has what is in it, but the archive may.
     ahead: Vec<String>,
     lost: Vec<String>,
     /// Whether it was done.
@@ -213,9 +213,8 @@ async fn begin_anew(session: &Session, directory: &Path, shape: &mut Shape) -> R
         );
         return Err(Failure::usage(message));
     }
-    let gone: Vec<String> = shape.lost.iter().chain(&shape.ahead).cloned().collect();
     note(&format!("recovering from {}", shape.from));
-    let begun = cluster.begin_anew(&shape.from, &gone, &shape.ahead);
+    let begun = cluster.begin_anew(&shape.from, &shape.lost, &shape.ahead);
     let printed = begun.await.map_err(|error| cluster_failure(&error))?;
     let printed: serde_json::Value = printed.parse().unwrap_or_default();
     shape.state = serde_json::from_value(printed["state"].clone()).ok();
@@ -228,7 +227,6 @@ async fn begin_anew(session: &Session, directory: &Path, shape: &mut Shape) -> R
         .holds
         .iter()
         .filter(|holds| holds.votes && holds.node != shape.from);
-    let others = others.filter(|holds| !gone.contains(&holds.node));
     let others: Vec<String> = others.map(|holds| holds.node.clone()).collect();
     let ids = others.iter().filter_map(|name| cluster.node_id(name));
     let promote_node_ids: Vec<u64> = ids.map(|id| id.get()).collect();
@@ -299,7 +297,7 @@ fn words(shape: &Shape) -> String {
     }
     if !shape.ahead.is_empty() && !shape.begun {
         lines.push(format!(
-            "These nodes are ahead of every surviving voter: {}. To keep their entries, stop them and pass each data directory to `banyand recover` with --disk.",
+            "These nodes are ahead of every surviving voter: {}. Leave them running. They remain members if the archive has their entries; otherwise `banyand recover` refuses, and asks for one's data directory.",
             shape.ahead.join(", ")
         ));
     }
@@ -307,13 +305,7 @@ fn words(shape: &Shape) -> String {
         lines.extend(shape.state.iter().flat_map(describe));
         lines.push(format!(
             "Recovered {cluster} from {from}. Permanently removed: {}.\nThe signed record: {}",
-            shape
-                .lost
-                .iter()
-                .chain(&shape.ahead)
-                .cloned()
-                .collect::<Vec<_>>()
-                .join(", "),
+            shape.lost.join(", "),
             shape.record.as_deref().unwrap_or_default()
         ));
         return lines.join("\n");
@@ -323,20 +315,12 @@ fn words(shape: &Shape) -> String {
     } else {
         &shape.lost
     };
-    let gone: Vec<&str> = gone
-        .iter()
-        .chain(&shape.ahead)
-        .map(String::as_str)
-        .collect();
-    let (gone, disks) = (
-        gone.join(","),
-        " --disk DIRECTORY".repeat(shape.ahead.len()),
-    );
+    let gone = gone.join(",");
     lines.push(format!(
         "{cluster} can be recovered from {from}, which has the longest log of the surviving voters. Later writes are lost unless the backup archive or another disk has them; `banyand recover` without --confirm reports which.\n\
          Unreachable nodes may still be running. If they are behind a network partition, recovery would create two diverging registries. Check the machines directly, and restore the voters if at all possible.\n\
          Keep the data of the removed nodes: `banyand outbox adopt` recovers their queued commands.\n\
-         Nothing was done. Stop {from} and run this on its machine, replacing CLUSTER with the cluster name:\n  banyand recover --config FILE --lost {gone}{disks} --confirm CLUSTER\n\
+         Nothing was done. Stop {from} and run this on its machine, replacing CLUSTER with the cluster name:\n  banyand recover --config FILE --lost {gone} --confirm CLUSTER\n\
          For a cluster on this machine:\n  banyan recover --dir DIRECTORY --lost {gone} --confirm CLUSTER"
     ));
     lines.join("\n")
@@ -380,6 +364,7 @@ mod tests {
         );
         assert_eq!(shape.silent, ["node-3", "node-4", "node-5"]);
         assert_eq!(shape.ahead, ["node-6"]);
+        assert!(words(&shape).contains("--lost node-3,node-4,node-5 --confirm"));
         let alive = survey(&left, &["node-1".to_owned()]).err().unwrap();
         assert_eq!(alive.message, "node-1 is reachable: it is not lost");
         let refused = |lost: &[&str]| {

@@ -2,6 +2,7 @@
 
 mod commands;
 mod images;
+mod members;
 mod replicas;
 mod repository;
 mod restores;

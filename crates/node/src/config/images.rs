@@ -51,9 +51,11 @@ impl ImageSettings {
         let (mut sites, mut ca_files) = (Vec::new(), BTreeMap::new());
         for (site, raw) in &raw.sites {
             let key = format!("images.sites.{site}");
+            // A single node, such as a test copy, has no second site to name a store after.
+            let is_alone = topology.nodes().len() == 1;
             if topology
                 .site(site)
-                .is_none_or(|site| site.role() == SiteRole::Province)
+                .map_or(!is_alone, |site| site.role() == SiteRole::Province)
             {
                 reader.fault(
                     &key,

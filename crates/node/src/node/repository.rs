@@ -162,12 +162,9 @@ fn surroundings(configs: &[NodeConfig], url: &str, key_file: &Path) -> Surroundi
         ))
     };
     if let Some((config, tls)) = configs.iter().find_map(with_tls) {
-        let (topology, mut members) = (config.topology(), planned_members(config.topology()));
-        let voters = topology.nodes().iter().filter(|it| it.is_voter());
-        let voters = Vec::from_iter(voters.filter_map(|it| members.remove(&NodeId(it.id().get()))));
-        let cluster = topology.cluster().to_owned();
-        surroundings.probe = Some(Box::new(move || {
-            probe(cluster.clone(), tls.clone(), voters.clone())
+        let cluster = config.topology().cluster().to_owned();
+        surroundings.probe = Some(Box::new(move |voters| {
+            probe(cluster.clone(), tls.clone(), voters)
         }));
     }
     surroundings
@@ -180,9 +177,9 @@ fn other_disks(configs: &[NodeConfig], paths: &[PathBuf]) -> Result<Vec<DiskSour
         let first = it.topology().first_voter();
         first.is_some_and(|first| first.id() == it.node().id())
     };
-    let unused = || BackupError::Invalid("only the first voter's restore reads --disk".into());
-    let source =
-        |path: &PathBuf| disk_source(configs.iter().find(is_first).ok_or_else(unused)?, path);
+    let own = configs.iter().find(is_first).or(configs.first());
+    let unused = || BackupError::Invalid("name a node to restore".into());
+    let source = |path: &PathBuf| disk_source(own.ok_or_else(unused)?, path);
     paths.iter().map(source).collect()
 }
 
@@ -202,6 +199,7 @@ pub(super) fn disk_source(own: &NodeConfig, path: &Path) -> Result<DiskSource, B
             || directory.display().to_string(),
             |it| format!("the disk of {}", it.name()),
         ),
+        node: NodeId(id),
         directory: directory.to_owned(),
         options: store_options(other.as_ref().unwrap_or(own)),
     })
@@ -221,12 +219,7 @@ fn destination(config: &NodeConfig) -> Result<Destination, BackupError> {
     }
     .map_err(invalid)?;
     let (topology, node) = (config.topology(), config.node());
-    let first = topology
-        .first_voter()
-        .filter(|first| first.id() == node.id());
-    let images = first
-        .and(config.images.as_ref())
-        .map(|images| images.open());
+    let images = config.images.as_ref().map(|images| images.open());
     Ok(Destination {
         name: node.name().to_owned(),
         identity: Identity {
@@ -235,7 +228,7 @@ fn destination(config: &NodeConfig) -> Result<Destination, BackupError> {
         },
         directory: config.data_dir().to_owned(),
         options: store_options(config),
-        members: first.map(|_| planned_members(topology)),
+        topology: planned_members(topology),
         images: images.transpose().map_err(invalid)?,
     })
 }

@@ -12,7 +12,7 @@ const STOPPED_WITHIN: Duration = Duration::from_secs(20);
 
 impl LocalCluster {
     /// Stops the node, has `banyand recover` make it the only voter without the lost ones, and starts
-    /// it again. Also stops and reads the `ahead` nodes, which must be among the lost. When the node
+    /// it again. The `ahead` nodes are stopped meanwhile, and their disks are read. When the node
     /// leads, returns what `banyand recover --json` has printed.
     ///
     /// # Errors
@@ -24,8 +24,7 @@ impl LocalCluster {
         ahead: &[String],
     ) -> Result<String, ClusterError> {
         self.expect_here(node)?;
-        let one = [node.to_owned()];
-        let stopped = [&one[..], ahead].concat();
+        let stopped = [&[node.to_owned()], ahead].concat();
         self.will_end(&stopped)?;
         self.stop_nodes(&stopped, STOPPED_WITHIN).await?;
         let recovered = self.recover(node, lost, ahead);
@@ -35,8 +34,10 @@ impl LocalCluster {
             self.lost.extend(lost);
             self.write_state()?;
         }
-        self.start_node(node)?;
-        self.wait_answering(&one, self.ready_within).await?;
+        for name in &stopped {
+            self.start_node(name)?;
+        }
+        self.wait_answering(&stopped, self.ready_within).await?;
         let report = recovered?;
         self.wait_leading(node, self.ready_within).await?;
         Ok(report)

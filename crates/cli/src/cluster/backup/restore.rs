@@ -45,6 +45,9 @@ pub(crate) struct Restore {
     /// Restore even if a node's outbox cannot be kept; it stays with the previous data
     #[arg(long)]
     ignore_outbox: bool,
+    /// Take the members from the topology, even if it lists removed nodes or lacks learners
+    #[arg(long)]
+    use_topology: bool,
     /// Restore into a temporary directory, report the result and discard it
     #[arg(long)]
     dry_run: bool,
@@ -70,6 +73,7 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
         test: arguments.test,
         ignore_outbox: arguments.ignore_outbox,
         disks: arguments.disk,
+        use_topology: arguments.use_topology,
     };
     let source = arguments.access.source(global);
     let restored = match arguments.access.cluster(global) {
@@ -92,6 +96,19 @@ pub(super) async fn run(global: &Global, arguments: Restore) -> Result<Exit, Fai
     })
 }
 
+fn membership(restored: &Restored) -> Vec<String> {
+    let (first, members) = (&restored.first_voter, restored.members.join(", "));
+    let mut lines = vec![format!("First voter: {first}. Members: {members}.")];
+    if restored.outdated_topology {
+        lines.push("These are the backup's members, because this node's topology predates a change of members. Update the file, or repeat with --use-topology to restore its members instead.".into());
+    }
+    if !restored.omitted_members.is_empty() {
+        let omitted = restored.omitted_members.join(", ");
+        lines.push(format!("No longer members: {omitted}."));
+    }
+    lines
+}
+
 fn describe(restored: &Restored, next_step: &str) -> String {
     let verb = if restored.dry_run {
         "Would restore"
@@ -103,7 +120,7 @@ fn describe(restored: &Restored, next_step: &str) -> String {
         access_records,
         ..
     } = restored;
-    let nodes = restored.nodes.join(", ");
+    let (nodes, first) = (restored.nodes.join(", "), &restored.first_voter);
     let mut lines = vec![format!(
         "{verb} {nodes} from backup {backup}, with {access_records} access records."
     )];
@@ -112,11 +129,16 @@ fn describe(restored: &Restored, next_step: &str) -> String {
         None if restored.joins_running_cluster => {
             vec!["The records will come from the restored cluster, which already runs.".into()]
         }
-        None => vec![
-            "The records will come from the topology's first voter, which must be restored too."
-                .into(),
-        ],
+        None if restored.first_voter_restored => {
+            vec![format!(
+                "The records will come from {first}, which is restored."
+            )]
+        }
+        None => vec![format!(
+            "This node has no records. They will come from {first}, which must be restored too."
+        )],
     });
+    lines.extend(membership(restored));
     lines.push(
         "Offices that queued items since then must run `banyan outbox retry --all --undone`."
             .into(),

@@ -74,6 +74,26 @@ async fn backups_are_listed_and_verified_in_the_directory_of_a_deployment() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_that_cannot_write_to_the_repository_says_what_it_left_undone() {
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    // Not even root can create a file below these.
+    shell(&desk, "ln -s none repo/damaged && ln -s none repo/reports");
+    let restored = json(
+        &desk,
+        "backup restore --from repo --confirm banyan-typed",
+        8,
+    );
+    assert!(restored["skipped"][0].as_str().unwrap().contains("filing"));
+    shell(&desk, "truncate -s 1 repo/spares/backups/*");
+    assert!(json(&desk, "backup verify --from repo", 8)["unmarked"].is_array());
+    shell(&desk, "truncate -s 1 repo/chunks/*");
+    refused(&desk, "verify --from repo", 1, "could not be marked");
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root"]
 async fn as_root_nothing_is_written_to_another_users_repository() {
     let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
