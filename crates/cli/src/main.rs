@@ -479,6 +479,7 @@ mod tests {
             "synth",
             "synth live",
             "deploy apply",
+            "deploy recover",
             "cluster init",
             "cluster set-time",
             "cluster revoke",

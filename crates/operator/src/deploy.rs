@@ -1,34 +1,53 @@
 //! Makes Debian hosts match a topology file, over SSH.
 //!
 //! [`run`] reads the `settings`, inspects the `hosts` and the running `cluster`, prepares the
-//! workstation's `directory`, and makes a `plan`. A `rollout` carries it out.
+//! workstation's `directory`, and makes a `plan`. A `rollout` carries it out, judges each node's
+//! `health`, and notes itself in the hosts' `history` and its `failures` in the directory.
 
 mod cluster;
 mod directory;
 mod error;
+mod failures;
+mod health;
+mod history;
 mod hosts;
 mod plan;
+mod recover;
 mod rollout;
+mod selection;
 mod settings;
+mod source;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banyan_client::Client;
+
 use self::cluster::Cluster;
 use self::directory::{Directory, Record};
 pub use self::error::DeployError;
+use self::failures::Offer;
+use self::history::Entry;
 pub use self::hosts::in_parallel;
 pub use self::plan::Plan;
 use self::plan::{Outcome, Survey};
+pub use self::recover::{Recovered, recover};
 use self::rollout::Rollout;
 use self::settings::Settings;
 pub use self::settings::TOPOLOGY;
+use self::source::Source;
 use crate::cluster::lock::{Custody, CustodyError};
 use crate::cluster::{Layout, access};
 
 /// What a plan covers besides the topology.
-#[derive(Debug)]
+#[derive(Debug, Default, Clone)]
 pub struct Scope {
+    /// The only nodes to change; all if empty.
+    pub only: Vec<String>,
+    /// Nodes to leave alone.
+    pub skip: Vec<String>,
+    /// Try a change again although it has made a node unhealthy.
+    pub retry: bool,
     /// Members to remove permanently, whose IDs the topology no longer lists.
     pub remove: Vec<String>,
     /// Install and configure, but start and restart nothing.
@@ -59,6 +78,11 @@ pub enum Ending {
 }
 
 impl Plan {
+    /// Whether a rollout began, so that the cluster may still be settling.
+    pub fn is_recorded(&self) -> bool {
+        self.generation.is_some()
+    }
+
     /// How far it got.
     pub fn ending(&self) -> Ending {
         let has_failed = self
@@ -81,6 +105,17 @@ pub fn backup_key(directory: &Path) -> Option<PathBuf> {
     Some(directory.join(config.text("backup.key_file")?))
 }
 
+/// A client for the operator of the directory at `path`, and the names of the nodes.
+///
+/// # Errors
+/// [`DeployError`].
+pub fn operator(path: &Path) -> Result<(Client, Vec<String>), DeployError> {
+    let settings = Settings::load(path)?;
+    let nodes = settings.topology.nodes().iter();
+    let nodes = nodes.map(|it| it.name().to_owned()).collect();
+    Ok((Directory::at(path, &settings).operator()?, nodes))
+}
+
 /// Plans the deployment of the directory at `path`, and with `apply` carries it out.
 ///
 /// # Errors
@@ -100,13 +135,13 @@ pub async fn run(
         let message = format!("--override requires the full cluster name: {cluster}");
         return Err(DeployError::Invalid(message));
     }
+    scope.check(&settings.topology)?;
     let _lock = lock(path)?;
     let (package, mut record) = (settings.package(path)?, Record::read(path)?);
-    progress(&format!(
-        "checking the hosts of {} nodes",
-        settings.topology.nodes().len()
-    ));
-    let hosts = hosts::inspect(&settings).await;
+    let nodes = settings.topology.nodes().iter();
+    let count = nodes.filter(|it| scope.contacts(it)).count();
+    progress(&format!("checking the hosts of {count} nodes"));
+    let hosts = hosts::inspect(&settings, scope).await;
 
     // Everything is first prepared and checked in a copy, so a refusal changes nothing.
     let trial = Directory::copy_of(path, &settings)?;
@@ -133,11 +168,35 @@ pub async fn run(
         record.learn(&plan, &hosts, &settings.topology);
         record.write(path)?;
         directory.prepare(&hosts)?;
+        let files = directory.files()?;
+        let offer = Offer {
+            settings: &settings,
+            package: package.as_ref(),
+            files: &files,
+        };
+        record.failures.retain(|it| it.is_kept(offer, scope.retry));
+        let entry = Entry::of(&plan, record);
+        if let Some(entry) = &entry {
+            record.generation = entry.generation;
+            record.rollouts.insert(entry.id.clone());
+        }
+        // The directory learns of a rollout first, so that an interruption cannot lock it out.
+        record.write(path)?;
+        let source = serde_json::to_string(&Source::read(path, &settings, record)?);
+        let source = source.map_err(|error| DeployError::Failed(error.to_string()))?;
+        if let Some(entry) = &entry {
+            let claimed = entry.claim(settings.topology.voters(), &hosts, &source);
+            plan.warnings.extend(claimed.await?);
+            plan.generation = Some(entry.generation);
+        }
         let cluster = Cluster::new(directory.operator()?, &settings.topology, &hosts);
         let rollout = Rollout {
             settings: &settings,
             package: package.as_ref(),
-            files: directory.files()?,
+            files: &files,
+            hosts: &hosts,
+            entry: entry.unwrap_or_default(),
+            source,
             cluster: &cluster,
             before: &members,
             record: std::mem::take(record).into(),

@@ -7,8 +7,10 @@ umask 027
 cd /
 etc=/etc/banyan
 # NODE.previous holds the files that an unconfirmed change replaced. NODE.restart marks a change
-# that the running node has not read.
+# that needs a restart, and NODE.restarted one that has had it. Each line of `rollouts` records one.
 state=$etc/.deploy
+# The package that an unconfirmed change replaced, unpacked.
+kept=/var/cache/banyan-previous
 overrides=/run/systemd/system
 
 digest() { sha256sum | cut -c1-64; }
@@ -18,7 +20,7 @@ end_unit() { systemctl stop "$@" 2>/dev/null || true; }
 
 # NODE DATA_DIR. Prints one fact per line, and of secrets only digests.
 inspect() {
-  local program pid file keys ran_us dir=$2
+  local program pid file free keys ran_us dir=$2
   [ -d /run/systemd/system ] || { echo "this host does not run systemd" >&2; return 1; }
   unlisten "$1"
   echo "clock $(date +%s%3N)"
@@ -35,6 +37,9 @@ inspect() {
   fi
   if systemctl is-enabled --quiet "banyand@$1" 2>/dev/null; then echo enabled; fi
   if [ -e "$state/$1.restart" ]; then echo unconfirmed; fi
+  if [ -e "$state/$1.restarted" ]; then echo restarted; fi
+  if [ -d $kept ]; then sed -n 's/^Version:/kept_package/p' $kept/DEBIAN/control; fi
+  echo "rollout $(last_rollout)"
   if [ -f "$dir/identity.json" ]; then echo "identity $(base64 -w0 "$dir/identity.json")"; fi
   until [ -d "$dir" ]; do dir=$(dirname -- "$dir"); done
   if [ "$(stat -Lc %d "$dir")" = "$(stat -c %d /etc)" ]; then echo one_disk; fi
@@ -43,6 +48,10 @@ inspect() {
     '$4 == "0A" { sub(/.*:/, "", $2); print index(own, "[" $10 "]") ? "serves" : "listens", $2 }' /proc/net/tcp*
   [ -d $etc ] || return 0
   cd $etc
+  [ -w . ] || echo read_only
+  # A file system without a limit on inodes reports none.
+  free=$(($(stat -f -c '%f * %S * (%c == 0 || %d > 100)' .) - $(du -sB1 . | cut -f1)))
+  echo "config_free $((free > 0 ? free : 0))"
   for file in "$1.toml" topology.toml "pki/nodes/$1/"{peer-ca.pem,crl.pem,document-keys.json}; do
     if [ -f "$file" ]; then echo "text $(base64 -w0 "$file") $file"; fi
   done
@@ -50,6 +59,38 @@ inspect() {
     keys=$(head -c 65536 "./$file" | { grep -aoE '[0-9a-fA-F]{64}' || true; } |
       while read -r key; do printf %s, "$(printf %s "${key,,}" | digest)"; done)
     echo "file $(digest <"./$file") $keys $file"
+  done
+}
+
+last_rollout() { if [ -f $state/rollouts ]; then tail -n 1 $state/rollouts; fi; }
+
+# EXPECTED NEW SOURCE. Appends the rollout NEW if the last one is EXPECTED, and prints the last one.
+record() {
+  mkdir -p $state
+  exec 9<$state
+  flock 9
+  if [ "$(last_rollout)" = "$1" ]; then
+    if [ -n "$3" ]; then
+      printf %s "$3" >$state/source.json.new
+      publish $state/source.json
+    fi
+    touch $state/rollouts
+    awk 1 $state/rollouts - <<<"$2" >$state/rollouts.new
+    publish $state/rollouts
+  fi
+  last_rollout
+}
+publish() { sync "$1.new" && mv -f "$1.new" "$1" && sync "${1%/*}"; }
+
+# PATH... Prints these files, and those in these folders, for `banyan deploy recover`.
+show_files() {
+  local path file
+  cd $etc
+  for path; do
+    if [ "$path" = .deploy/last ]; then echo "$(last_rollout | base64 -w0) $path"; fi
+    for file in "$path" "$path"/*; do
+      if [ -f "$file" ]; then echo "$(base64 -w0 "./$file") $file"; fi
+    done
   done
 }
 
@@ -91,6 +132,29 @@ install_package() {
   fi
   rm $file
 }
+# Copies the installed package, since the file that it came from is gone.
+keep_package() {
+  local name
+  umask 022
+  rm -rf $kept $kept.new
+  mkdir -p $kept.new/DEBIAN
+  # Some hosts are set up to install no documentation.
+  dpkg-query --listfiles banyan | grep '^/[^.]' |
+    tar -c --no-recursion --ignore-failed-read -T - 2>/dev/null | tar -x -C $kept.new
+  dpkg-query --status banyan | grep -v '^Status:\|^Config-Version:' >$kept.new/DEBIAN/control
+  for name in $(dpkg-query --control-list banyan); do
+    cp -p "$(dpkg-query --control-path banyan "$name")" "$kept.new/DEBIAN/$name"
+  done
+  sync -f $kept.new
+  mv $kept.new $kept
+}
+restore_package() (
+  umask 022
+  dpkg-deb -Znone --build $kept /var/cache/banyan.deb >/dev/null
+  dpkg --install /var/cache/banyan.deb >/dev/null
+  rm /var/cache/banyan.deb
+  sed -n 's/^Version: //p' $kept/DEBIAN/control
+)
 has_dependencies() {
   local needs need
   # shellcheck disable=SC2016 # dpkg-deb expands these.
@@ -112,6 +176,7 @@ has_one_of() {
 
 # NODE 'NODES TO RESTART' then KIND PATH BASE64 for each file. Checks the result in a copy first.
 # A file of the kind "new" never replaces one, and one of the kind "keep" is never rolled back.
+# One of the kind "keys" is rolled back to its old lines, followed by the new ones.
 configure() {
   local node=$1 restarts=$2 stage=$state/$1.stage kind path index other
   local files=("${@:3}")
@@ -130,16 +195,20 @@ configure() {
     rm -rf "$stage"
     return 1
   fi
-  for path in $restarts; do touch "$state/$path.restart"; done
+  # An interrupted change that needed no restart is in use, so a rollback must not go behind it.
+  for other in $node $restarts; do
+    [ -e "$state/$other.restart" ] || rm -rf "$state/$other.previous"
+  done
+  for other in $restarts; do touch "$state/$other.restart"; done
   sync -f "$stage"
   for ((index = 0; index < ${#files[@]}; index += 3)); do
     kind=${files[index]} path=${files[index + 1]}
     if [ "$kind" = new ] && [ -e "$etc/$path" ]; then continue; fi
-    if [ "$kind" = replace ]; then
-      save "$node" "$path"
+    if [ "$kind" = replace ] || [ "$kind" = keys ]; then
+      save "$node" "$path" "$kind" "$stage"
       # The other nodes of this host read the shared files when they restart.
       if [[ $path != "$node.toml" && $path != pki/* ]]; then
-        for other in $restarts; do save "$other" "$path"; done
+        for other in $restarts; do save "$other" "$path" "$kind" "$stage"; done
       fi
     fi
     (cd $etc && as_group mkdir -p "./$(dirname -- "$path")")
@@ -148,9 +217,15 @@ configure() {
   sync -f $etc
   rm -rf "$stage"
 }
+# NODE PATH KIND STAGE
 save() {
   local copy=$state/$1.previous/$2
   if [ -e "$etc/$2" ] && [ ! -e "$copy" ]; then mkdir -p "${copy%/*}" && ln "$etc/$2" "$copy"; fi
+  if [ "$3" = keys ] && [ -e "$copy" ]; then
+    awk '!seen[tolower($0)]++' "$copy" "$4/$2" >"$copy.new"
+    chgrp --reference "$4/$2" "$copy.new"
+    mv -f "$copy.new" "$copy"
+  fi
 }
 as_group() { setpriv --regid banyan --clear-groups "$@"; }
 
@@ -158,10 +233,11 @@ as_group() { setpriv --regid banyan --clear-groups "$@"; }
 confirm() {
   local path
   for path in "${@:2}"; do rm -f "$etc/$path"; done
-  rm -rf "$state/$1.previous" "$state/$1.restart"
+  rm -rf "$state/$1.previous" "$state/$1.restart" "$state/$1.restarted" $kept
 }
 
-# Puts back the files that the unconfirmed change replaced, and restarts the node.
+# NODE [restart] [package]. Puts back what the unconfirmed change replaced. Prints the version of
+# the package, if that is back.
 roll_back() {
   local path previous=$state/$1.previous
   if [ -d "$previous" ]; then
@@ -170,7 +246,8 @@ roll_back() {
     done
     sync -f $etc
   fi
-  restart "$1"
+  if [ -n "$3" ] && [ -d $kept ]; then restore_package; fi
+  if [ -n "$2" ]; then restart "$1"; fi
   confirm "$1"
 }
 
@@ -190,6 +267,7 @@ drop_first_start() {
 
 restart() {
   drop_first_start "$1"
+  if [ -e "$state/$1.restart" ]; then touch "$state/$1.restarted"; fi
   systemctl reset-failed "banyand@$1" 2>/dev/null || true
   systemctl restart "banyand@$1"
 }

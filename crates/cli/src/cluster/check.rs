@@ -21,15 +21,17 @@ use crate::shell::global::Global;
 use crate::shell::session::{Session, Usual};
 
 /// The longest wait for the first probes after a start.
-const EVIDENCE_WAIT: Duration = Duration::from_secs(10);
+pub(super) const EVIDENCE_WAIT: Duration = Duration::from_secs(10);
 
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Shape {
-    healthy: bool,
+    pub(super) healthy: bool,
     checks: Vec<Check>,
     /// As in `cluster status`.
     #[serde(skip_serializing_if = "Option::is_none")]
     forecast: Option<serde_json::Value>,
+    #[serde(skip)]
+    causes: Vec<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -50,23 +52,32 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
     if seen.nodes().is_empty() {
         unanswered(&session, &session.nodes).await?;
     }
-    let mut all = findings(&seen, true);
-    let causes = fold(&seen, &mut all);
-    let checks = assess(&seen, &all);
-    let exit = match checks.iter().position(|it| !it.passed) {
+    let shape = Shape::of(&seen);
+    global.output().answer(&shape, || shape.words());
+    Ok(match shape.checks.iter().position(|it| !it.passed) {
         None => Exit::Done,
         Some(0) => Exit::Unavailable,
         Some(_) => Exit::Fault,
-    };
-    let forecast = seen.leader().and_then(|it| it.forecast.as_ref());
-    let shape = Shape {
-        healthy: exit == Exit::Done,
-        checks,
-        forecast: forecast.map(forecast_json),
-    };
-    global.output().answer(&shape, || {
-        let mut text = Vec::from_iter(causes.iter().map(|it| format!("cause  {it}")));
-        for check in &shape.checks {
+    })
+}
+
+impl Shape {
+    pub(super) fn of(seen: &Observation) -> Self {
+        let mut all = findings(seen, true);
+        let causes = fold(seen, &mut all);
+        let checks = assess(seen, &all);
+        let forecast = seen.leader().and_then(|it| it.forecast.as_ref());
+        Self {
+            healthy: checks.iter().all(|it| it.passed),
+            checks,
+            forecast: forecast.map(forecast_json),
+            causes,
+        }
+    }
+
+    pub(super) fn words(&self) -> String {
+        let mut text = Vec::from_iter(self.causes.iter().map(|it| format!("cause  {it}")));
+        for check in &self.checks {
             let result = match (check.passed, check.findings.is_empty()) {
                 (false, _) => "FAILED",
                 (true, false) => "warn",
@@ -78,8 +89,7 @@ pub(super) async fn run(global: &Global) -> Result<Exit, Failure> {
             text.extend(more.map(|it| format!("{:15} {it}", "")));
         }
         text.join("\n")
-    });
-    Ok(exit)
+    }
 }
 
 /// The first check is for a leader.

@@ -8,12 +8,28 @@ use banyan_operator::deploy::{self, DeployError, Ending, TOPOLOGY};
 use clap::{Args, Subcommand};
 use schemars::JsonSchema;
 use serde::Serialize;
+use tokio::time::{Instant, sleep};
 
+use super::check::{self, EVIDENCE_WAIT};
+use super::observe::observe;
 use super::pki::read_topology;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
 use crate::shell::output::note;
+
+/// For the probes and the first backup to catch up with a rollout.
+const SETTLE: Duration = Duration::from_secs(60);
+const POLL: Duration = Duration::from_secs(1);
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Shape {
+    #[serde(flatten)]
+    plan: deploy::Plan,
+    /// The result of `cluster check` after `apply`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    check: Option<check::Shape>,
+}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -21,6 +37,8 @@ pub(crate) enum Command {
     Plan(Scope),
     /// Install, configure, start and restart nodes until they match the topology
     Apply(Apply),
+    /// Bring a lost or outdated directory up to date from the hosts
+    Recover(Recover),
     /// Print the nodes as targets for Prometheus's file-based service discovery
     Targets(Place),
 }
@@ -36,6 +54,15 @@ pub(crate) struct Place {
 pub(crate) struct Scope {
     #[command(flatten)]
     place: Place,
+    /// Change only these nodes; may be repeated, or list several with commas
+    #[arg(long, value_name = "NODE", value_delimiter = ',')]
+    only: Vec<String>,
+    /// Leave these nodes and their hosts alone; may be repeated, or list several with commas
+    #[arg(long, value_name = "NODE", value_delimiter = ',')]
+    skip: Vec<String>,
+    /// Try a package or configuration again although it has made a node unhealthy
+    #[arg(long)]
+    retry: bool,
     /// Permanently remove this member, whose ID the topology no longer lists; may be repeated
     #[arg(long, value_name = "NODE")]
     remove: Vec<String>,
@@ -62,6 +89,18 @@ pub(crate) struct Apply {
     dry_run: bool,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct Recover {
+    /// The address of any voter's host
+    #[arg(value_name = "ADDRESS")]
+    address: String,
+    #[command(flatten)]
+    place: Place,
+    /// Only show what would be replaced
+    #[arg(long)]
+    dry_run: bool,
+}
+
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let (scope, apply) = match command {
         Command::Plan(scope) => (scope, None),
@@ -73,10 +112,14 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             };
             (apply.scope, (!apply.dry_run).then_some(options))
         }
+        Command::Recover(it) => return Box::pin(recover(global, &it)).await,
         Command::Targets(place) => return targets(global, &place.dir),
     };
     let directory = scope.place.dir;
     let scope = deploy::Scope {
+        only: scope.only,
+        skip: scope.skip,
+        retry: scope.retry,
         remove: scope.remove,
         no_start: scope.no_start,
     };
@@ -86,12 +129,49 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
     };
     let plan = deploy::run(&directory, &scope, apply.as_ref(), &progress).await?;
-    global.output().answer(&plan, || plan.words());
-    Ok(match plan.ending() {
-        Ending::Complete => Exit::Done,
-        Ending::Partial => Exit::Partial,
+    let ending = plan.ending();
+    let mut shape = Shape { plan, check: None };
+    let has_changed = shape.plan.is_recorded();
+    if apply.is_some() && !scope.no_start && (has_changed || ending != Ending::Blocked) {
+        progress("checking the cluster");
+        let within = if has_changed { SETTLE } else { Duration::ZERO };
+        shape.check = Some(Box::pin(check_cluster(&directory, within)).await?);
+    }
+    global.output().answer(&shape, || {
+        let check = shape.check.iter().map(|it| {
+            let result = if it.healthy { "passes" } else { "FAILS" };
+            format!("\n\nThe cluster check {result}:\n{}", it.words())
+        });
+        shape.plan.words() + &String::from_iter(check)
+    });
+    Ok(match ending {
+        Ending::Complete if shape.check.is_none_or(|it| it.healthy) => Exit::Done,
+        Ending::Complete | Ending::Partial => Exit::Partial,
         Ending::Blocked => Exit::Unavailable,
         Ending::Failed => Exit::Fault,
+    })
+}
+
+/// Repeats `cluster check` until it passes, for at most `within`.
+async fn check_cluster(directory: &Path, within: Duration) -> Result<check::Shape, Failure> {
+    let (client, nodes) = deploy::operator(directory)?;
+    let deadline = Instant::now() + within;
+    loop {
+        let check = check::Shape::of(&observe(&client, &nodes, EVIDENCE_WAIT).await);
+        if check.healthy || Instant::now() >= deadline {
+            return Ok(check);
+        }
+        sleep(POLL).await;
+    }
+}
+
+async fn recover(global: &Global, arguments: &Recover) -> Result<Exit, Failure> {
+    let (directory, address) = (&arguments.place.dir, &arguments.address);
+    let recovered = deploy::recover(directory, address, arguments.dry_run).await?;
+    global.output().answer(&recovered, || recovered.words());
+    Ok(match recovered.is_complete() {
+        true => Exit::Done,
+        false => Exit::Partial,
     })
 }
 
@@ -106,11 +186,11 @@ impl From<DeployError> for Failure {
             DeployError::SeveralPackages(_) => {
                 Self::usage(message).with_advice("Keep one, or set deploy.package.")
             }
-            DeployError::NoPki { .. } => Self::usage(message)
-                .with_advice("Use the directory that set the cluster up, or its backup."),
-            DeployError::Outdated { .. } => Self::usage(message).with_advice(
-                "Use the directory that was applied last, or see \"An outdated directory\" in docs/operate/deployment.md.",
-            ),
+            DeployError::NoPki { .. } | DeployError::Outdated { .. } => {
+                Self::usage(message).with_advice(
+                    "Use the directory that was applied last, or see \"A lost or outdated directory\" in docs/operate/deployment.md.",
+                )
+            }
             DeployError::MissingFile { possible_user, .. } => Self {
                 advice: possible_user.map(|name| {
                     format!(
@@ -119,7 +199,7 @@ impl From<DeployError> for Failure {
                 }),
                 ..Self::new(Exit::NotFound, message)
             },
-            DeployError::Busy => Self::new(Exit::Unavailable, message),
+            DeployError::Busy | DeployError::Unreachable(_) => Self::new(Exit::Unavailable, message),
             DeployError::Failed(_) => Self::new(Exit::Fault, message),
             DeployError::Pki(error) => error.into(),
         }

@@ -121,12 +121,14 @@ const ROWS: &[Row] = rows! {
         import::referrals::Shape, import::workbooks::Template<'_>;
     "synth" => synth::Shape;
     "synth live" => banyan_drill::live::Report, synth::live::Plan;
-    "deploy plan|apply" => banyan_operator::deploy::Plan;
+    "deploy plan|apply" => deploy::Shape;
+    "deploy recover" => banyan_operator::deploy::Recovered;
     "deploy targets" => Vec<deploy::Target<'_>>;
     "cluster prepare" => cluster::Prepared;
     "cluster up" => cluster::Started;
     "cluster down" => cluster::Stopped;
     "cluster init" => cluster::init::Shape;
+    "cluster revoke" => cluster::revoke::Shape;
     "cluster set-time" => cluster::set_time::Shape;
     "cluster status" => cluster::status::Shape;
     "cluster check" => cluster::check::Shape;

@@ -1,4 +1,4 @@
-//! The workstation's directory: its certificates, its keys and its record of first starts.
+//! The workstation's directory: its certificates, its keys and its record of rollouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cluster::Members;
 use super::error::{DeployError, unreadable, unwritable};
+use super::failures::Failure;
 use super::hosts::Hosts;
 use super::plan::Plan;
 use super::settings::{Config, PROVINCES_KEY, Settings, TOPOLOGY, digest, is_province};
@@ -28,13 +29,21 @@ pub(super) const IMAGE_KEY: &str = "images.key_file";
 pub(super) const MASTER_KEY: &str = "encryption.key_file";
 const TRIAL: &str = ".deploy-trial";
 
-/// The only facts that the hosts cannot tell: an empty disk is either new or lost.
+/// What the hosts cannot tell, such as whether an empty disk is new or lost.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Record {
     /// This directory began the cluster, and has not finished forming it.
     pub(super) forming: bool,
     /// The founding nodes that have never run.
     pub(super) never_started: BTreeSet<u64>,
+    /// That of the latest rollout.
+    #[serde(default)]
+    pub(super) generation: u64,
+    /// The IDs of all rollouts that this directory has seen.
+    #[serde(default)]
+    pub(super) rollouts: BTreeSet<String>,
+    #[serde(default)]
+    pub(super) failures: Vec<Failure>,
 }
 
 impl Record {
@@ -73,6 +82,8 @@ impl Record {
 pub(super) enum Kind {
     /// Rolled back if the node is unhealthy.
     Replace,
+    /// Rolled back too, but a new key stays after the old ones, since it may have been used.
+    Keys,
     /// Never rolled back, since that would undo a revocation.
     Keep,
     /// Installed only if the host has none: a master key.
@@ -418,6 +429,7 @@ impl<'a> Directory<'a> {
                 match key.starts_with("encryption.") {
                     true if !self.path.join(file).exists() => {}
                     true if key.ends_with("key_file") => paths.push((file.to_owned(), Kind::New)),
+                    _ if SHARED_KEYS.contains(&&*key) => paths.push((file.to_owned(), Kind::Keys)),
                     _ => paths.push((file.to_owned(), Kind::Replace)),
                 }
             }

@@ -23,12 +23,12 @@ pub enum DeployError {
         /// A node that may already use the key, which is why no new one was made.
         possible_user: Option<String>,
     },
-    #[error("{path} lacks {entry}, which {node} has; nothing was changed")]
-    Outdated {
-        path: String,
-        entry: String,
-        node: String,
-    },
+    /// Another copy of the directory has changed a voter since.
+    #[error("{node} has {what}; nothing was changed")]
+    Outdated { node: String, what: String },
+    /// A host that is needed could not be read.
+    #[error("{0}")]
+    Unreachable(String),
     #[error("a deployment or a drill is running in this directory")]
     Busy,
     #[error("cannot read {}: {error}", .path.display())]

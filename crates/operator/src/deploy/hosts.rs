@@ -8,6 +8,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures::{StreamExt as _, stream};
 use serde::Deserialize;
 
+use super::Scope;
 use super::settings::{Config, Settings, TOPOLOGY};
 use crate::host::ask_host;
 
@@ -26,6 +27,8 @@ pub(super) struct Host {
     /// The least by which its clock differs from this machine's.
     pub(super) skew: Duration,
     pub(super) package: Option<String>,
+    /// The version that an unconfirmed change replaced, of which the host has a copy.
+    pub(super) kept_package: Option<String>,
     /// The digest and path of `banyand`.
     pub(super) program: Option<(String, String)>,
     pub(super) is_running: bool,
@@ -38,6 +41,14 @@ pub(super) struct Host {
     pub(super) is_enabled: bool,
     /// An earlier run changed its files, and did not see it healthy afterwards.
     pub(super) is_unconfirmed: bool,
+    /// That run has also restarted it.
+    pub(super) is_restarted: bool,
+    /// The last line of its record of rollouts.
+    pub(super) last_rollout: String,
+    /// The configuration directory cannot be written.
+    pub(super) is_read_only: bool,
+    /// The space that would remain beside a copy of that directory.
+    pub(super) config_free_bytes: Option<u64>,
     pub(super) data: Option<Data>,
     pub(super) free_bytes: u64,
     /// The data directory is on the file system of `/etc`.
@@ -54,6 +65,8 @@ pub(super) struct Host {
     pub(super) cannot_reach: Vec<String>,
     /// This machine cannot reach its client port.
     pub(super) is_hidden: bool,
+    /// This machine cannot reach its HTTP port.
+    pub(super) is_http_hidden: bool,
 }
 
 /// Whose data the data directory holds. Empty if its identity is unreadable.
@@ -92,6 +105,11 @@ impl Host {
                 "failed_start" => host.has_failed_start = true,
                 "enabled" => host.is_enabled = true,
                 "unconfirmed" => host.is_unconfirmed = true,
+                "restarted" => host.is_restarted = true,
+                "kept_package" => host.kept_package = Some(value.into()),
+                "rollout" => host.last_rollout = value.into(),
+                "read_only" => host.is_read_only = true,
+                "config_free" => host.config_free_bytes = value.parse().ok(),
                 "identity" => {
                     host.data = Some(serde_json::from_slice(&decode(value)).unwrap_or_default())
                 }
@@ -132,6 +150,13 @@ impl Host {
         Some(Topology::parse(self.texts.get(TOPOLOGY)?).ok()?.topology)
     }
 
+    /// Whether the running node may still listen on an address that the topology has replaced.
+    fn may_have_moved(&self, node: &Node) -> bool {
+        let installed = self.topology();
+        let old = installed.as_ref().and_then(|it| it.node(node.name()));
+        old.is_some_and(|it| it.host() != node.host()) || self.is_unconfirmed && !self.is_restarted
+    }
+
     /// The node's ports that another program uses.
     pub(super) fn taken_ports(&self, node: &Node) -> Vec<u16> {
         let ports = node.ports();
@@ -142,21 +167,28 @@ impl Host {
     }
 }
 
-/// Inspects every host, and tries the links between voters and all other nodes in both directions.
-pub(super) async fn inspect(settings: &Settings) -> Hosts {
+/// Inspects the hosts, and tries the links between voters and all other nodes in both directions.
+pub(super) async fn inspect(settings: &Settings, scope: &Scope) -> Hosts {
     let now = || banyan_client::new_key().made().get();
     let nodes = settings.topology.nodes();
     let found = in_parallel(nodes, async |node| {
+        if !scope.contacts(node) {
+            return Err("it is left out".to_owned());
+        }
         let (began, call) = (
             now(),
             ["inspect", node.name(), settings.config(node).data_dir()],
         );
         let text = ask(node, &call).await?;
         let mut host = Host::parse(&text, (began, now()));
-        let is_probed = !host.is_running && host.taken_ports(node).is_empty();
+        let is_probed =
+            !host.is_running && host.taken_ports(node).is_empty() && scope.selects(node);
         if is_probed {
-            let [peer, client] = [node.ports().peer, node.ports().client].map(|it| it.to_string());
-            let address = ask(node, &["listen", node.name(), node.host(), &peer, &client]).await?;
+            let ports = node.ports();
+            let [peer, client, http] =
+                [ports.peer, ports.client, ports.http].map(|it| it.to_string());
+            let call = ["listen", node.name(), node.host(), &peer, &client, &http];
+            let address = ask(node, &call).await?;
             host.own_address = address.trim().parse().ok();
         }
         Ok::<_, String>((host, is_probed))
@@ -164,7 +196,9 @@ pub(super) async fn inspect(settings: &Settings) -> Hosts {
     let found = Vec::from_iter(nodes.iter().zip(found.await));
     let listens = |to: &Node, port| {
         let mut all = found.iter().filter(|it| it.0 == to).flat_map(|it| &it.1);
-        all.any(|(host, is_probed)| *is_probed || host.serves.contains(&port))
+        all.any(|(host, is_probed)| {
+            *is_probed || host.serves.contains(&port) && !host.may_have_moved(to)
+        })
     };
     let tried = in_parallel(&found, async |(node, found)| {
         let (mut host, mut call) = (found.clone()?.0, vec!["unreachable".to_owned()]);
@@ -180,13 +214,18 @@ pub(super) async fn inspect(settings: &Settings) -> Hosts {
         }
         host.cannot_reach = ask(node, &call).await?.lines().map(str::to_owned).collect();
         host.cannot_reach.sort();
-        if listens(node, node.ports().client) {
-            let connect = tokio::net::TcpStream::connect(node.client_endpoint());
-            host.is_hidden = !matches!(
-                tokio::time::timeout(CONNECT_WITHIN, connect).await,
-                Ok(Ok(_))
-            );
-        }
+        let is_hidden = async |port, endpoint: String| {
+            let connect = tokio::net::TcpStream::connect(endpoint);
+            listens(node, port)
+                && !matches!(
+                    tokio::time::timeout(CONNECT_WITHIN, connect).await,
+                    Ok(Ok(_))
+                )
+        };
+        (host.is_hidden, host.is_http_hidden) = futures::join!(
+            is_hidden(node.ports().client, node.client_endpoint()),
+            is_hidden(node.ports().http, node.http_endpoint())
+        );
         Ok(host)
     });
     let tried = Vec::from_iter(found.iter().zip(tried.await));

@@ -1,5 +1,6 @@
 //! Compares what the hosts have with what they should have. Changes nothing.
 
+mod changes;
 mod secrets;
 #[cfg(test)]
 mod tests;
@@ -44,6 +45,9 @@ pub(super) struct Survey<'a> {
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Plan {
     pub(super) dry_run: bool,
+    /// The number under which the hosts recorded this rollout.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) generation: Option<u64>,
     /// New files in the workstation's directory.
     pub(super) created: Vec<String>,
     pub(super) forms_cluster: bool,
@@ -79,6 +83,24 @@ pub(super) struct Step {
     /// If it ends up unhealthy, the cause may be a change that other nodes would get too.
     #[serde(skip)]
     pub(super) is_indicative: bool,
+    /// The running node reads its new files without a restart, and is then watched.
+    #[serde(skip)]
+    pub(super) is_reloaded: bool,
+    /// An interrupted run has already restarted it with a change.
+    #[serde(skip)]
+    pub(super) is_resumed: bool,
+    /// Its repository, its image stores or their keys change.
+    #[serde(skip)]
+    pub(super) changes_stores: bool,
+    /// It starts a program with which it has not been seen healthy.
+    #[serde(skip)]
+    pub(super) has_new_program: bool,
+    /// The host copies its package before it installs the new one.
+    #[serde(skip)]
+    pub(super) keeps_package: bool,
+    /// The version that a rollback installs.
+    #[serde(skip)]
+    pub(super) fallback: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -105,6 +127,8 @@ pub(super) enum Outcome {
     Skipped,
     /// It was unhealthy after its change.
     Failed,
+    /// `--only` or `--skip` excludes it.
+    LeftOut,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -170,44 +194,13 @@ impl Plan {
                 .is_some_and(|it| it.members.is_empty())
         });
         plan.forms_cluster = is_new || is_unformed || survey.record.is_some_and(|it| it.forming);
-        for node in topology.nodes() {
-            let mut step = Step {
-                node: node.name().into(),
-                ..Step::default()
-            };
-            let planned = survey.hosts[node.name()]
-                .as_ref()
-                .map_err(String::clone)
-                .and_then(|host| {
-                    let site = Site {
-                        survey,
-                        plan: &plan,
-                        node,
-                        host,
-                        files,
-                    };
-                    site.plan(&mut step)
-                });
-            if let Err(problem) = planned {
-                step = Step {
-                    node: step.node,
-                    problems: step.problems,
-                    outcome: Outcome::Skipped,
-                    ..Step::default()
-                };
-                step.problems.push(problem);
-            } else {
-                step.actions.retain(|_| !scope.no_start);
-                let has_work = step.package.is_some() || !step.actions.is_empty();
-                if has_work || !step.files.is_empty() || !step.deleted.is_empty() {
-                    step.outcome = Outcome::Pending;
-                }
-            }
-            plan.nodes.push(step);
-        }
+        let steps = topology.nodes().iter();
+        plan.nodes = Vec::from_iter(steps.map(|node| plan.step(survey, files, scope, node)));
         let mut steps = topology.nodes().iter().zip(&plan.nodes);
         if is_bare
-            && steps.any(|(node, step)| node.is_voter() && step.outcome == Outcome::Skipped)
+            && steps.any(|(node, step)| {
+                node.is_voter() && matches!(step.outcome, Outcome::Skipped | Outcome::LeftOut)
+            })
             && is_new
         {
             plan.blocked = Some("a new cluster needs all of its voters".into());
@@ -224,6 +217,43 @@ impl Plan {
             .iter_mut()
             .for_each(|it| it.deleted.retain(|_| !scope.no_start));
         Ok(plan)
+    }
+
+    fn step(&self, survey: &Survey<'_>, files: &Files, scope: &Scope, node: &Node) -> Step {
+        let bare = |outcome| Step {
+            node: node.name().into(),
+            outcome,
+            ..Step::default()
+        };
+        if !scope.selects(node) {
+            return bare(Outcome::LeftOut);
+        }
+        let mut step = bare(Outcome::Unchanged);
+        let host = survey.hosts[node.name()].as_ref().map_err(String::clone);
+        let planned = host.and_then(|host| {
+            let site = Site {
+                survey,
+                plan: self,
+                scope,
+                node,
+                host,
+                files,
+            };
+            site.plan(&mut step)
+        });
+        if let Err(problem) = planned {
+            step.problems.push(problem);
+            return Step {
+                problems: step.problems,
+                ..bare(Outcome::Skipped)
+            };
+        }
+        step.actions.retain(|_| !scope.no_start);
+        let has_work = step.package.is_some() || !step.actions.is_empty();
+        if has_work || !step.files.is_empty() || !step.deleted.is_empty() {
+            step.outcome = Outcome::Pending;
+        }
+        step
     }
 
     /// Cancels the removal of each working learner whose site has a node that neither works nor
@@ -348,6 +378,7 @@ impl Survey<'_> {
 struct Site<'a> {
     survey: &'a Survey<'a>,
     plan: &'a Plan,
+    scope: &'a Scope,
     node: &'a Node,
     host: &'a Host,
     files: &'a Files,
@@ -360,14 +391,18 @@ impl Site<'_> {
 
     fn plan(&self, step: &mut Step) -> Result<(), String> {
         self.check_host(step)?;
+        self.check_changeable()?;
         self.check_keys(step)?;
         step.package = self.package()?;
         self.compare_files(step);
+        self.check_new_keys(step)?;
         self.plan_secrets(step);
         self.plan_membership(step)?;
         let host = self.host;
         let is_changed = step.package.is_some() || !step.files.is_empty() || host.is_unconfirmed;
         step.is_stale |= step.package.is_some() || host.is_old_program || host.is_unconfirmed;
+        self.plan_watch(step);
+        self.check_not_failed(step)?;
         step.is_indicative = host.is_running
             || host.is_unconfirmed && host.data.is_some()
             || self.node.is_voter() && is_changed;
@@ -472,6 +507,12 @@ impl Site<'_> {
         if host.is_hidden {
             let problem = format!("this machine cannot reach {}", node.client_endpoint());
             return Err(problem);
+        }
+        if host.is_http_hidden {
+            step.warnings.push(format!(
+                "this machine cannot reach its HTTP port {}; check that users of the console and the API can",
+                node.http_endpoint()
+            ));
         }
         let is_loopback = |it: &Node| {
             it.host()

@@ -1,19 +1,23 @@
 //! Carries out a plan, in an order that keeps the cluster in service.
 
+mod watch;
+
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use banyan_topology::Node;
+use banyan_wire::v1;
 use banyan_wire::v1::change_members_request::Change;
-use banyan_wire::v1::{self, StatusResponse};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::sync::Mutex;
 
-use super::cluster::{Cluster, Members, SETTLE, is_heard};
+use super::cluster::{Cluster, Members, SETTLE};
 use super::directory::{Files, Kind, Record};
-use super::hosts::{LIMIT, in_parallel};
+use super::failures::Offer;
+use super::history::Entry;
+use super::hosts::{Hosts, LIMIT, in_parallel};
 use super::plan::{Action, Outcome, Plan, Step, Unlisted};
 use super::settings::{Package, Settings};
 use crate::cluster::{access, wait_for};
@@ -22,10 +26,6 @@ use crate::members::{self, new_member};
 
 /// A package may have to cross a slow line.
 const UPLOAD_LIMIT: Duration = Duration::from_secs(7_200);
-/// A node that fails soon after its start is not healthy.
-const UPTIME_MIN_MS: u64 = 3_000;
-const POLL: Duration = Duration::from_millis(250);
-const HOST_POLL: Duration = Duration::from_secs(3);
 
 /// Why a node's change did not finish.
 enum Stop {
@@ -46,7 +46,11 @@ impl From<HostError> for Stop {
 pub(super) struct Rollout<'a> {
     pub(super) settings: &'a Settings,
     pub(super) package: Option<&'a Package>,
-    pub(super) files: Files,
+    pub(super) files: &'a Files,
+    pub(super) hosts: &'a Hosts,
+    pub(super) entry: Entry,
+    /// The directory's `Source` in JSON.
+    pub(super) source: String,
     pub(super) cluster: &'a Cluster<'a>,
     pub(super) before: &'a Members,
     pub(super) record: RefCell<Record>,
@@ -83,8 +87,9 @@ impl Rollout<'_> {
         let starts = |step: &Step| {
             (has(step, Action::FirstStart) || has(step, Action::Start)) && !joins(step)
         };
-        let restarts = |step: &Step| has(step, Action::Restart) && !joins(step);
-        run.each(|_, step| !starts(step) && !restarts(step) && !joins(step))
+        let disturbs =
+            |step: &Step| (has(step, Action::Restart) || step.is_reloaded) && !joins(step);
+        run.each(|_, step| !starts(step) && !disturbs(step) && !joins(step))
             .await;
         run.each(|node, step| node.is_voter() && starts(step)).await;
         if run
@@ -95,30 +100,24 @@ impl Rollout<'_> {
         {
             run.form().await;
         }
+        let mut voters = run.pending(|node, step| node.is_voter() && disturbs(step));
+        let responded = |index: usize| self.before.of(&nodes[index]).is_some();
+        let leader = self.before.leader.as_ref().map(|it| it.node_id);
+        voters.sort_by_key(|it| (responded(*it), leader == Some(nodes[*it].id().get())));
+        // Only voters probe the stores, so one of them tries such a change before any province.
+        if voters.iter().any(|it| run.planned[*it].1.changes_stores) {
+            let has_tried = |index| responded(index) && run.planned[index].1.changes_stores;
+            run.until_done(&voters, has_tried).await;
+        }
         // One province goes first, so that a bad change does not reach them all.
         let mut provinces = run.pending(|node, step| {
-            !node.is_voter() && (restarts(step) || starts(step) && step.is_indicative)
+            !node.is_voter() && (disturbs(step) || starts(step) && step.is_indicative)
         });
-        provinces.sort_by_key(|it| restarts(&run.planned[*it].1));
-        for index in provinces {
-            run.change(index).await;
-            if run.plan.borrow().nodes[index].outcome == Outcome::Done {
-                break;
-            }
-        }
+        provinces.sort_by_key(|it| disturbs(&run.planned[*it].1));
+        run.until_done(&provinces, |_| true).await;
         run.each(|node, step| !node.is_voter() && !joins(step))
             .await;
-        let mut voters = run.pending(|node, step| node.is_voter() && restarts(step));
-        let leads = |node: &Node| {
-            self.before
-                .leader
-                .as_ref()
-                .is_some_and(|it| it.node_id == node.id().get())
-        };
-        voters.sort_by_key(|it| (self.before.of(&nodes[*it]).is_some(), leads(&nodes[*it])));
-        for index in voters {
-            run.change(index).await;
-        }
+        run.until_done(&voters, |_| false).await;
         // A replacement may have the name of the member that it replaces, or the address of one
         // that has stopped. Any other member serves until its replacement does.
         let is_in_the_way = |old: &Unlisted| {
@@ -191,88 +190,6 @@ impl Rollout<'_> {
             let _ = tokio::time::timeout(SETTLE, transfer).await;
         }
     }
-
-    /// Polls the node until `holds` accepts its status. Fails early if its process ends.
-    async fn wait_for(
-        &self,
-        node: &Node,
-        holds: impl AsyncFn(StatusResponse) -> Result<(), String>,
-    ) -> Result<(), Stop> {
-        let (began, mut asked_host) = (Instant::now(), Instant::now());
-        loop {
-            let cause = match self.cluster.status(node.id().get()).await {
-                Ok(status) => match holds(status).await {
-                    Ok(()) => return Ok(()),
-                    Err(cause) => cause,
-                },
-                Err(cause) if asked_host.elapsed() >= HOST_POLL => {
-                    if let Err(HostError::Failed(_)) = on(node, "runs", []).await {
-                        let log = on(node, "logs", ["6".into()]).await;
-                        let log = log.unwrap_or_else(|it| format!("(it cannot be read: {it})"));
-                        return Err(Stop::Unhealthy(format!(
-                            "it exited. The end of its log:\n{}",
-                            log.trim_end()
-                        )));
-                    }
-                    asked_host = Instant::now();
-                    cause
-                }
-                Err(cause) => cause,
-            };
-            if began.elapsed() >= self.wait {
-                return Err(Stop::Unhealthy(format!(
-                    "it is not healthy after {} s: {cause}",
-                    self.wait.as_secs()
-                )));
-            }
-            tokio::time::sleep(POLL).await;
-        }
-    }
-
-    /// Waits until a node is as healthy as before. A voter must also have caught up.
-    async fn wait_until_healthy(&self, node: &Node, step: &Step) -> Result<(), Stop> {
-        let (id, before) = (node.id().get(), self.before.of(node));
-        let was_heard = self.before.leader.as_ref().map(|it| is_heard(it, id));
-        let is_new =
-            step.actions.contains(&Action::FirstStart) || step.actions.contains(&Action::AddMember);
-        let must_follow = match node.is_voter() {
-            true => was_heard.is_some(),
-            false => was_heard == Some(true) || is_new,
-        };
-        let target = self
-            .cluster
-            .leader()
-            .await
-            .map_or(0, |it| it.committed_index);
-        self.wait_for(node, async |status| {
-            if status.uptime_ms < UPTIME_MIN_MS {
-                return Err("it has only just started".into());
-            }
-            if !must_follow {
-                return Ok(());
-            }
-            if !is_heard(&self.cluster.leader().await?, id) {
-                return Err("the leader does not hear it".into());
-            }
-            if is_new {
-                return Ok(());
-            }
-            if node.is_voter() && status.applied_index < target {
-                return Err(format!(
-                    "it has applied {} of {target} entries",
-                    status.applied_index
-                ));
-            }
-            let had = |name: &String| {
-                before.is_none_or(|it| it.conditions.iter().any(|it| it.name == *name))
-            };
-            let mut conditions = status.conditions.iter();
-            conditions
-                .find(|it| it.blocks != "nothing" && !had(&it.name))
-                .map_or(Ok(()), |it| Err(it.message.clone()))
-        })
-        .await
-    }
 }
 
 async fn on<const N: usize>(
@@ -303,6 +220,48 @@ impl Run<'_> {
         .await;
     }
 
+    /// Changes these nodes one at a time, until one that is `enough` is done.
+    async fn until_done(&self, indexes: &[usize], enough: impl Fn(usize) -> bool) {
+        let outcome = |index: usize| self.plan.borrow().nodes[index].outcome;
+        for &index in indexes {
+            if outcome(index) == Outcome::Pending {
+                self.change(index).await;
+            }
+            if outcome(index) == Outcome::Done && enough(index) {
+                break;
+            }
+        }
+    }
+
+    /// The other voters, except those that are yet to change their stores.
+    fn settled_voters(&self, node: &Node) -> Vec<&Node> {
+        let waiting = self.pending(|_, step| step.changes_stores);
+        let settled = self.planned.iter().enumerate();
+        let settled = settled
+            .filter(|it| !waiting.contains(&it.0))
+            .map(|it| it.1.0);
+        settled.filter(|it| it.is_voter() && *it != node).collect()
+    }
+
+    /// Stops the rollout, and keeps later ones from giving the change to any node.
+    fn reject(&self, node: &Node, step: &Step) {
+        self.stop(format!("{} was unhealthy after its change", node.name()));
+        if step.actions.contains(&Action::FirstStart) {
+            return;
+        }
+        let rollout = self.rollout;
+        let offer = Offer {
+            settings: rollout.settings,
+            package: rollout.package,
+            files: rollout.files,
+        };
+        let failures = offer.failures(node, step, rollout.entry.generation);
+        if let Err(cause) = self.remember(|it| it.failures.extend(failures)) {
+            let warning = format!("the next run will not know that this change failed: {cause}");
+            self.plan.borrow_mut().warnings.push(warning);
+        }
+    }
+
     fn is_stopped(&self) -> bool {
         self.plan.borrow().blocked.is_some()
     }
@@ -326,36 +285,28 @@ impl Run<'_> {
         }
         let name = node.name();
         (self.rollout.progress)(&format!("{name}: {}", step.changes()));
-        let (outcome, problem, stops) =
-            match Box::pin(self.carry_out(node, step, &mut has_package)).await {
-                Ok(()) => (Outcome::Done, None, false),
-                Err(Stop::Host(error)) => {
-                    let is_refusal = matches!(error, HostError::Failed(_)) && step.is_indicative;
-                    (
-                        Outcome::Skipped,
-                        Some(error.to_string()),
-                        is_refusal || node.is_voter(),
-                    )
+        let (outcome, problem, stops) = match Box::pin(self.carry_out(node, step, &mut has_package))
+            .await
+        {
+            Ok(()) => (Outcome::Done, None, false),
+            // Each host checks a change for itself, so a province's refusal harms no other node.
+            Err(Stop::Host(error)) => (Outcome::Skipped, Some(error.to_string()), node.is_voter()),
+            Err(Stop::Unsafe(cause)) => (Outcome::Skipped, Some(cause), true),
+            Err(Stop::Membership(cause)) => (Outcome::Skipped, Some(cause), false),
+            Err(Stop::Unhealthy(cause)) => match on(node, "runs", []).await {
+                // A province whose line has failed says nothing about the change.
+                Err(error @ HostError::Unreachable(_)) => {
+                    (Outcome::Skipped, Some(error.to_string()), node.is_voter())
                 }
-                Err(Stop::Unsafe(cause)) => (Outcome::Skipped, Some(cause), true),
-                Err(Stop::Membership(cause)) => (Outcome::Skipped, Some(cause), false),
-                Err(Stop::Unhealthy(cause)) => match on(node, "runs", []).await {
-                    // A province whose line has failed says nothing about the change.
-                    Err(error @ HostError::Unreachable(_)) => {
-                        (Outcome::Skipped, Some(error.to_string()), node.is_voter())
+                _ => {
+                    if step.is_indicative {
+                        self.reject(node, step);
                     }
-                    _ => {
-                        if step.is_indicative {
-                            self.stop(format!("{name} was unhealthy after its change"));
-                        }
-                        (
-                            Outcome::Failed,
-                            Some(format!("{cause}\n{}", self.roll_back(node, step).await)),
-                            false,
-                        )
-                    }
-                },
-            };
+                    let result = self.rollout.roll_back(node, step).await;
+                    (Outcome::Failed, Some(format!("{cause}\n{result}")), false)
+                }
+            },
+        };
         if stops {
             self.stop(format!("{name} could not be changed"));
         }
@@ -393,15 +344,12 @@ impl Run<'_> {
         if has(Action::Restart) {
             rollout.wait_until_spare(node).await?;
         }
-        if let Some(package) = rollout
-            .package
-            .filter(|_| step.package.is_some() && !*has_package)
-        {
-            let (call, file) = (
-                ["install_package", &package.digest],
-                Some(package.path.clone()),
-            );
-            ask_host(node.host(), &call, file, UPLOAD_LIMIT).await?;
+        let recorded = rollout.entry.record(node, rollout.hosts, &rollout.source);
+        if let Some(other) = recorded.await? {
+            return Err(Stop::Unsafe(format!("it now has {}", other.unseen())));
+        }
+        if step.package.is_some() && !*has_package {
+            self.install(node, step).await?;
             *has_package = true;
         }
         if !step.files.is_empty() || step.is_stale {
@@ -425,8 +373,9 @@ impl Run<'_> {
                 .await
                 .map_err(Stop::Membership)?;
         }
-        if starts {
-            rollout.wait_until_healthy(node, step).await?;
+        if starts || step.is_reloaded {
+            let voters = self.settled_voters(node);
+            Box::pin(rollout.wait_until_healthy(node, step, &voters)).await?;
         }
         // A node that was left running on its old files keeps the mark that says so.
         if starts || !step.is_stale {
@@ -436,10 +385,22 @@ impl Run<'_> {
         Ok(())
     }
 
+    async fn install(&self, node: &Node, step: &Step) -> Result<(), HostError> {
+        let Some(package) = self.rollout.package else {
+            return Ok(());
+        };
+        if step.keeps_package {
+            on(node, "keep_package", []).await?;
+        }
+        let (call, file) = (["install_package", &package.digest], package.path.clone());
+        let installed = ask_host(node.host(), &call, Some(file), UPLOAD_LIMIT).await;
+        installed.map(drop)
+    }
+
     /// Starts or restarts a node, and waits until it responds.
     async fn start(&self, node: &Node, step: &Step) -> Result<(), Stop> {
         let rollout = self.rollout;
-        let responds = async || rollout.wait_for(node, async |_| Ok(())).await;
+        let responds = async || rollout.wait_until_responding(node).await;
         if step.actions.contains(&Action::FirstStart) {
             on(node, "first_start", []).await?;
             responds().await?;
@@ -468,6 +429,7 @@ impl Run<'_> {
         for (path, file) in files.filter(|it| step.files.contains(it.0)) {
             let kind = match file.kind {
                 Kind::Replace => "replace",
+                Kind::Keys => "keys",
                 Kind::Keep => "keep",
                 Kind::New => "new",
             };
@@ -480,54 +442,6 @@ impl Run<'_> {
         ask_host(node.host(), &call, None, UPLOAD_LIMIT)
             .await
             .map(drop)
-    }
-
-    /// Puts the previous files back, and returns a sentence about the result.
-    async fn roll_back(&self, node: &Node, step: &Step) -> String {
-        if step.actions.contains(&Action::FirstStart) {
-            return "Correct that, and run the command again.".into();
-        }
-        (self.rollout.progress)(&format!(
-            "{}: unhealthy; restoring its previous configuration",
-            node.name()
-        ));
-        if let Err(error) = on(node, "roll_back", []).await {
-            return format!("Its previous configuration could not be restored: {error}");
-        }
-        let mut members = self.rollout.before.list().iter();
-        let old = members.find(|it| it.node_id == node.id().get());
-        if let Some(old) = old.filter(|_| step.actions.contains(&Action::UpdateMember)) {
-            let member = v1::NewMember {
-                peer_endpoint: old.peer_endpoint.clone(),
-                client_endpoint: old.client_endpoint.trim_start_matches("https://").into(),
-                ..new_member(&self.rollout.settings.topology, node)
-            };
-            if let Err(cause) = self
-                .rollout
-                .change_members(Change::Update(member), false)
-                .await
-            {
-                return format!(
-                    "Its previous configuration is back, but not its membership: {cause}"
-                );
-            }
-        }
-        let has_settled = async |it: StatusResponse| {
-            (it.uptime_ms >= UPTIME_MIN_MS)
-                .then_some(())
-                .ok_or(String::new())
-        };
-        let is_back = self.rollout.wait_for(node, has_settled).await.is_ok();
-        match (is_back, &step.package) {
-            (true, None) => "It runs again with its previous configuration.".into(),
-            (true, Some(version)) => {
-                format!("It runs again with its previous configuration, on {version}.")
-            }
-            (false, None) => "Its previous configuration is back, but it does not respond.".into(),
-            (false, Some(version)) => format!(
-                "Its previous configuration is back, but it does not respond on {version}. To go back, deploy the package that it had."
-            ),
-        }
     }
 
     async fn expect_leader(&self, when: &str) {

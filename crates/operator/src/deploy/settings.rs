@@ -322,7 +322,7 @@ impl Config {
 impl Package {
     /// The highest feature level whose data it reads.
     pub(super) fn level_max(&self) -> u32 {
-        FeatureLevel::of_earlier_release(&self.version).map_or(u32::MAX, |level| level.0)
+        level_max(&self.version)
     }
 
     fn read(path: &Path) -> io::Result<Self> {
@@ -359,6 +359,11 @@ impl Package {
             program,
         })
     }
+}
+
+/// The highest feature level whose data this release reads.
+pub(super) fn level_max(version: &str) -> u32 {
+    FeatureLevel::of_earlier_release(version).map_or(u32::MAX, |level| level.0)
 }
 
 /// SHA-256 in hexadecimal, as the hosts' `sha256sum` prints it.

@@ -1,5 +1,7 @@
 //! Tests of planning, on invented hosts and members.
 
+mod changes;
+
 use std::collections::BTreeMap;
 
 use banyan_wire::v1::StatusResponse;
@@ -20,7 +22,7 @@ struct World {
     files: Files,
     record: Option<Record>,
     has_master_keys: bool,
-    remove: Vec<String>,
+    scope: Scope,
     package: Option<Package>,
 }
 
@@ -111,7 +113,7 @@ impl World {
             files,
             record: None,
             has_master_keys: true,
-            remove: Vec::new(),
+            scope: Scope::default(),
             package: None,
         }
     }
@@ -138,11 +140,8 @@ impl World {
             hosts: &self.hosts,
             members: &self.members,
         };
-        let scope = Scope {
-            remove: self.remove.clone(),
-            no_start: false,
-        };
-        Plan::new(&survey, &self.files, &scope)
+        self.scope.check(&self.settings.topology)?;
+        Plan::new(&survey, &self.files, &self.scope)
     }
 
     /// Each node's changes and problems.
@@ -244,6 +243,7 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
     };
     let (old, new) = (digest(b"secrets/images.key"), "0".repeat(64));
     write("n1", "keys/n1.key", new.clone());
+    write("n1", "secrets/images.key", format!("{new}\n{old}"));
     write(
         "n2",
         "secrets/images.key",
@@ -251,7 +251,7 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
     );
     write("n3", "secrets/images.key", new);
     let lines = world.lines();
-    assert_eq!(lines[..2], ["", "copy secrets/images.key; restart"]);
+    assert_eq!(lines[..2], ["copy secrets/images.key; restart"; 2]);
     assert!(lines[2].starts_with("images.key_file lacks a key"));
     assert_eq!(lines[3], "delete secrets/images.key");
 }
@@ -371,7 +371,7 @@ fn a_member_is_removed_only_when_named() {
     world.hosts.insert("n4".into(), Ok(bare()));
     assert_eq!(world.plan().unlisted[0].outcome, Outcome::Unchanged);
     assert!(world.lines()[3].contains("pass --remove n4"));
-    world.remove = vec!["n4".into()];
+    world.scope.remove = vec!["n4".into()];
     assert_eq!(world.plan().unlisted[0].outcome, Outcome::Pending);
     assert!(world.lines()[3].ends_with("add as a member"));
 }
@@ -401,7 +401,7 @@ fn a_working_member_is_kept_while_its_sites_new_node_is_not_in_service() {
     let mut world = World::new();
     let old = &mut world.members.leader.as_mut().unwrap().members[3];
     (old.node_id, old.node, old.acknowledged_known) = (9, "old".into(), true);
-    world.remove = vec!["old".into()];
+    world.scope.remove = vec!["old".into()];
     world.hosts.insert("n4".into(), Ok(bare()));
     for (new, old) in [
         (Outcome::Done, Outcome::Pending),
@@ -442,8 +442,8 @@ fn a_directory_that_lacks_a_hosts_revocation_or_document_key_is_refused() {
     let read = || {
         let files = ["peer-ca.pem", "crl.pem", "document-keys.json"].into_iter();
         BTreeMap::from_iter(files.filter_map(|file| {
-            let text = std::fs::read_to_string(path.join("nodes/n4").join(file)).ok()?;
-            Some((format!("pki/nodes/n4/{file}"), text))
+            let text = std::fs::read_to_string(path.join("nodes/n1").join(file)).ok()?;
+            Some((format!("pki/nodes/n1/{file}"), text))
         }))
     };
     let mut versions = vec![read()];
@@ -457,15 +457,15 @@ fn a_directory_that_lacks_a_hosts_revocation_or_document_key_is_refused() {
     pki.document_key(false, &[first]).unwrap();
     versions.push(read());
 
-    let common = world.files["n4"].clone();
+    let common = world.files["n1"].clone();
     let mut is_refused = |installed: &BTreeMap<String, String>, here: &BTreeMap<String, String>| {
-        world.host("n4").texts.clone_from(installed);
+        world.host("n1").texts.clone_from(installed);
         let mut files = common.clone();
         files.extend(here.iter().map(|(path, text)| {
             let (kind, bytes) = (Kind::Keep, text.clone().into());
             (path.clone(), Wanted { kind, bytes })
         }));
-        world.files.insert("n4".into(), files);
+        world.files.insert("n1".into(), files);
         matches!(world.try_plan(), Err(DeployError::Outdated { .. }))
     };
     for (old, installed) in versions.iter().enumerate() {
@@ -480,8 +480,17 @@ fn a_directory_that_lacks_a_hosts_revocation_or_document_key_is_refused() {
         assert!(is_refused(last, &damaged) && !is_refused(&damaged, last));
     }
     let mut foreign = last.clone();
-    foreign.insert("pki/nodes/n4/peer-ca.pem".into(), "another CA".into());
+    foreign.insert("pki/nodes/n1/peer-ca.pem".into(), "another CA".into());
     assert!(!is_refused(&foreign, &versions[0]));
+
+    // A province that has more is skipped, and blocks no other node.
+    world.host("n1").texts.clear();
+    let list = last["pki/nodes/n1/crl.pem"].clone();
+    world
+        .host("n4")
+        .texts
+        .insert("pki/nodes/n4/crl.pem".into(), list);
+    assert!(world.lines()[3].contains("the revocation of certificate"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Refuses a directory that would undo a revocation or drop a document key.
+//! Finds the revocations and document keys that a directory would take from a host.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +8,8 @@ use rustls_pki_types::pem::PemObject as _;
 use serde::Deserialize;
 use webpki::BorrowedCertRevocationList;
 
-use super::super::DeployError;
 use super::super::directory::Files;
 use super::super::hosts::Host;
-use super::Survey;
 
 /// Lists what a file has that every later version must have too. What is unreadable is left out,
 /// so a damaged file can be replaced but replaces nothing.
@@ -22,32 +20,17 @@ const ONLY_GROW: [(&str, Entries); 2] = [
     ("document-keys.json", document_keys),
 ];
 
-impl Survey<'_> {
-    pub(super) fn check_not_outdated(&self, files: &Files) -> Result<(), DeployError> {
-        for node in self.settings.topology.nodes() {
-            let host = self.hosts[node.name()].as_ref().ok();
-            // What another cluster left on a host says nothing about this directory.
-            let Some(host) = host.filter(|it| !trusts_another_ca(node, it, files)) else {
-                continue;
-            };
-            for (file, entries) in ONLY_GROW {
-                let path = format!("pki/nodes/{}/{file}", node.name());
-                let Some(installed) = host.texts.get(&path) else {
-                    continue;
-                };
-                let wanted = files[node.name()].get(&path);
-                let wanted =
-                    String::from_utf8_lossy(wanted.map_or(&[][..], |it| it.bytes.as_slice()));
-                let read = |text: &str| entries(text.trim_start_matches('\u{feff}'));
-                let (old, new) = (read(installed), read(&wanted));
-                if let Some(entry) = old.difference(&new).next() {
-                    let (node, entry) = (node.name().to_owned(), entry.clone());
-                    return Err(DeployError::Outdated { path, entry, node });
-                }
-            }
-        }
-        Ok(())
-    }
+/// The first file of a host that has something which the directory's lacks, and that entry.
+pub(super) fn lacking(node: &Node, host: &Host, files: &Files) -> Option<(String, String)> {
+    ONLY_GROW.into_iter().find_map(|(file, entries)| {
+        let path = format!("pki/nodes/{}/{file}", node.name());
+        let wanted = files[node.name()].get(&path);
+        let wanted = String::from_utf8_lossy(wanted.map_or(&[][..], |it| it.bytes.as_slice()));
+        let read = |text: &str| entries(text.trim_start_matches('\u{feff}'));
+        let (old, new) = (read(host.texts.get(&path)?), read(&wanted));
+        let entry = old.difference(&new).next()?.clone();
+        Some((path, entry))
+    })
 }
 
 /// Whether the host has peer CAs, and the directory has none of them.

@@ -28,7 +28,7 @@ impl Plan {
             Outcome::Done => "done",
             Outcome::Skipped => "skipped",
             Outcome::Failed => "FAILED",
-            Outcome::Unchanged => "problem",
+            Outcome::Unchanged | Outcome::LeftOut => "problem",
         };
         for step in &self.nodes {
             let changes = step.changes();
@@ -84,11 +84,18 @@ impl Plan {
             true => (count(Outcome::Pending), "to change"),
             false => (count(Outcome::Done), "changed"),
         };
-        let left = self.nodes.len() - changed - count(Outcome::Unchanged);
+        let left_out = count(Outcome::LeftOut);
+        let left = self.nodes.len() - changed - count(Outcome::Unchanged) - left_out;
         let mut text = format!(
             "Nodes: {changed} {verb}, {} unchanged, {left} left for a later run.",
             count(Outcome::Unchanged)
         );
+        if left_out > 0 {
+            text += &format!(" Left out: {left_out}.");
+        }
+        if let Some(generation) = self.generation {
+            text += &format!(" This was rollout {generation}.");
+        }
         if let Some(reason) = &self.blocked {
             text += &format!("\nStopped: {reason}.");
         } else if self.dry_run && self.forms_cluster {
