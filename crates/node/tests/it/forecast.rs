@@ -1,7 +1,10 @@
 //! The forecast agrees with what the loss of a site does to real nodes with random broken stores
 //! and keys. Links are covered by the simulation.
 //!
-//! Each node reaches each store through a symbolic link of its own, which stands for a mount.
+//! Each node reaches each store through a symbolic link of its own, which stands for a mount, or
+//! through an S3 endpoint of its own.
+
+mod bucket;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,18 +16,21 @@ use banyan_service::cluster::health::{Row, Standing, Table};
 use banyan_topology::SurvivalGoal;
 use banyan_wire::json::token;
 use banyan_wire::v1::cluster_backup_client::ClusterBackupClient;
+use banyan_wire::v1::cluster_overview_client::ClusterOverviewClient;
 use banyan_wire::v1::{
-    Certainty, ClusterService, Evidence, Forecast, ProbeState, RunBackupRequest, StoreProbe,
-    TransferLeaderRequest,
+    Certainty, ClusterService, Evidence, Forecast, GetOverviewRequest, ProbeState,
+    RunBackupRequest, StoreProbe, TransferLeaderRequest,
 };
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 
+use self::bucket::{BUCKET, Defect};
 use super::api::{Api, CENTRE, WARD, data, eventually, vinh};
 
 const SITES: [&str; 3] = ["central", "recovery", "third"];
 const REPOSITORY: &str = "backups";
+const DEFECTS: [Defect; 3] = [Defect::Hung, Defect::ReadOnly, Defect::RefusesDeletes];
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -32,6 +38,8 @@ enum Fault {
     Unmounted(usize, &'static str),
     /// The node can neither read nor write it.
     Broken(usize, &'static str),
+    /// The node reaches an image store through an endpoint with this defect.
+    Bucket(usize, &'static str, Defect),
     /// The node has another key in this file.
     OtherKey(usize, &'static str),
     NoDocumentKey(usize),
@@ -52,6 +60,12 @@ fn faults(rng: &mut StdRng) -> Vec<Fault> {
                         .into_iter()
                         .map(|it| Fault::OtherKey(it, "backup.key")),
                 );
+            }
+            2 | 3 => {
+                let count = rng.random_range(1..=3);
+                let defect = *DEFECTS.choose(rng).unwrap();
+                let nodes = (0..3).sample(rng, count).into_iter();
+                faults.extend(nodes.map(|it| Fault::Bucket(it, store, defect)));
             }
             _ => {}
         }
@@ -197,6 +211,20 @@ impl Lab {
             Fault::Broken(node, store) => {
                 fs::remove_file(own(node, store)).and_then(|()| fs::write(own(node, store), ""))
             }
+            Fault::Bucket(node, store, defect) => {
+                let (cluster, credentials) = (&self.api.cluster, own(node, "s3.credentials"));
+                fs::write(&credentials, "aws_access_key_id=a\naws_secret_access_key=b").unwrap();
+                let address = cluster.run(bucket::serve(self.root.path().join(store), defect));
+                let site = format!(
+                    "sites.{store} = {{ endpoint = 'http://{address}', bucket = '{BUCKET}', \
+                     region = 'test', credentials_file = '{}' }}",
+                    credentials.display()
+                );
+                let config = fs::read_to_string(&cluster.configs[node]).unwrap();
+                let key = format!("sites.{store}.dir");
+                let old = config.lines().find(|it| it.starts_with(&key)).unwrap();
+                fs::write(&cluster.configs[node], config.replace(old, &site))
+            }
             Fault::OtherKey(node, file) => {
                 fs::write(own(node, file), format!("{node}c").repeat(32))
             }
@@ -221,6 +249,23 @@ impl Lab {
             let transfer = async { cluster.admin(leader).await.transfer_leader(request).await };
             cluster.run(transfer).ok().filter(|_| leader == node)
         });
+    }
+
+    /// Whether the leader, asked now, predicts that writes would stop without this node.
+    fn is_needed(&self, leader: usize, node: usize) -> bool {
+        let request = GetOverviewRequest {
+            lost_node_ids: vec![node as u64 + 1],
+            ..Default::default()
+        };
+        let cluster = &self.api.cluster;
+        let channel = cluster.run(cluster.channel(leader, cluster.pki.operator()));
+        let mut client = ClusterOverviewClient::new(channel);
+        let overview = client.get_overview(request);
+        let loss = cluster.run(overview).unwrap().into_inner().loss.unwrap();
+        let mut stops = loss.stops.iter();
+        stops.any(|it| {
+            (it.service(), it.certainty()) == (ClusterService::Writes, Certainty::Certain)
+        })
     }
 
     /// The leader's forecast, once it rests on a complete result of every probe.
@@ -289,6 +334,7 @@ fn is_complete(all: &[Evidence; 3]) -> bool {
 fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
     let mut rng = StdRng::seed_from_u64(seed);
     let (mut lab, faults) = (Lab::start(), faults(&mut rng));
+    println!("seed {seed}: {faults:?}");
     let mut stopped = BTreeSet::new();
     for (lost, site) in SITES.into_iter().enumerate() {
         for node in 0..3 {
@@ -329,6 +375,13 @@ fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
         lab.api.cluster.stop(lost);
         fs::rename(&store, store.with_extension("lost")).unwrap();
         let survivors = Vec::from_iter((0..3).filter(|it| *it != lost));
+        if lost != leader {
+            let other = survivors.iter().find(|it| **it != leader).unwrap();
+            assert!(
+                lab.is_needed(leader, *other),
+                "seed {seed}: {site} counts just after its stop"
+            );
+        }
         let mut check = |service: ClusterService, works: &[bool]| {
             let mut stops = loss.stops.iter().chain(&forecast.now);
             let predicted = stops
@@ -392,6 +445,18 @@ fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
 #[test]
 fn the_forecast_matches_each_loss() {
     assert!(!lose_each_site(0).is_empty());
+}
+
+#[test]
+fn the_seeds_draw_every_defect_of_a_bucket() {
+    let all = Vec::from_iter((0..=12).flat_map(|it| faults(&mut StdRng::seed_from_u64(it))));
+    for defect in DEFECTS {
+        assert!(
+            all.iter()
+                .any(|it| matches!(it, Fault::Bucket(.., drawn) if *drawn == defect)),
+            "{defect:?}"
+        );
+    }
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn read_all(directory: &Path) -> io::Result<Vec<DrillSummary>> {
     }
     let summaries = files.iter().rev().map(|(folder, file)| DrillSummary {
         folder: folder.to_string_lossy().into_owned(),
-        // An unreadable report is listed with its folder and without a verdict.
+        // An unreadable report is listed with its folder and an empty scenario.
         ..read(file).unwrap_or_default()
     });
     Ok(summaries.collect())

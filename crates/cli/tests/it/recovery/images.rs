@@ -45,6 +45,25 @@ async fn a_restore_serves_while_image_sites_are_down_and_refills_them_later() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_that_is_emptied_while_every_voter_is_down_is_reported_until_it_is_repaired() {
+    let (mut cluster, desk) = Nodes::TwoVoters.start().await;
+    let pin = resident(&desk, 1);
+    assert!(CardOffice::of(&cluster).unwrap().enrol(&pin).await.unwrap());
+    let marked = "cat cluster/nodes/*/data/image-stores.json";
+    shows(&desk, marked, "recovery").await;
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    shell(&desk, "rm -r cluster/images/recovery/*");
+    let cluster = start(&desk, &[]).await;
+    let status = "banyan --json cluster status";
+    shows(&desk, status, "image_store_emptied").await;
+    shell(&desk, &format!("{CENTRE} collect"));
+    let count = format!("echo found $({status} | grep -c image_store_emptied)");
+    shows(&desk, &count, "found 0").await;
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_that_lacks_an_image_is_damaged_until_it_is_repaired_or_accepted() {
     let (cluster, desk) = Nodes::TwoVoters.start().await;
     let pin = resident(&desk, 1);

@@ -320,3 +320,40 @@ async fn a_cluster_with_a_bad_table_on_every_node_keeps_its_quorum() {
     cluster.stop(WITHIN).await.unwrap();
     finish(cluster, desk);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_that_has_just_stopped_is_the_first_line_and_is_not_counted() {
+    let (mut cluster, desk) = desk::cluster().await;
+    healthy(&desk).await;
+    let leader = desk.leader();
+    let mut voters = ["da-nang-1", "recovery-1"].into_iter();
+    let follower = voters.find(|it| *it != leader).unwrap();
+    cluster.kill_node(follower).await.unwrap();
+    let said = desk.types("banyan cluster status").ends_with(8);
+    assert!(!said.out.contains(": held"), "{}", said.out);
+    let said = desk.types("banyan cluster check").ends_with(1);
+    let cause = format!("cause  {follower} does not respond");
+    assert!(said.out.starts_with(&cause), "{}", said.out);
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_check_passes_between_the_restarts_that_change_the_repository() {
+    let (mut cluster, desk) = desk::cluster().await;
+    register(&desk, 1);
+    json(&desk, "backup create --to repo", 0);
+    for voter in ["da-nang-1", "recovery-1"] {
+        cluster.stop_nodes(&names([voter]), WITHIN).await.unwrap();
+        let edit = r#""s|^declined.*|url = '$PWD/new'|""#;
+        shell(
+            &desk,
+            &format!("sed -i {edit} cluster/nodes/{voter}/node.toml"),
+        );
+        cluster.start_node(voter).unwrap();
+        let warning = format!("{voter}.*its backup.url is");
+        let check =
+            format!("banyan cluster check >out && grep '{warning}' out && echo passed || cat out");
+        shows(&desk, &check, "passed").await;
+    }
+    finish(cluster, desk);
+}
