@@ -232,6 +232,7 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
         .host("n4")
         .files
         .insert("secrets/images.key".into(), images);
+    assert_eq!(world.lines()[3], "delete secrets/images.key");
     let mut write = |node: &str, path: &str, text: String| {
         world
             .files
@@ -253,7 +254,6 @@ fn keys_are_never_lost_and_a_province_gives_up_the_image_key() {
     let lines = world.lines();
     assert_eq!(lines[..2], ["copy secrets/images.key; restart"; 2]);
     assert!(lines[2].starts_with("images.key_file lacks a key"));
-    assert_eq!(lines[3], "delete secrets/images.key");
 }
 
 #[test]
