@@ -177,6 +177,8 @@ async fn a_restore_to_an_earlier_time_keeps_revoked_certificates_and_document_ke
     shell(&desk, &issue);
     shell(&desk, "banyan backup create --to repo");
     let point = now(&desk);
+    // A revocation has no time, so only a later write puts it beyond the restore point.
+    resident(&desk, 2);
     let keys = desk.types("banyan pki document-key --dir copy --json");
     let key = keys.answer("pki document-key")["current"].clone();
     let answer = revoke(&desk, &format!("lan --document-key {key}"), 0);
