@@ -49,12 +49,20 @@ pub type CertificateIds = Arc<BTreeSet<CertificateId>>;
 /// The certificates that these lists revoke for good, which excludes those on hold.
 #[must_use]
 pub fn permanent(lists: &[CertificateRevocationListDer<'_>]) -> CertificateIds {
-    const TEMPORARY: [ReasonCode; 2] = [ReasonCode::CertificateHold, ReasonCode::RemoveFromCRL];
-    listed(lists, |entry| {
-        entry
-            .reason_code()
-            .is_none_or(|(_critical, reason)| !TEMPORARY.contains(&reason))
-    })
+    listed(lists, |entry| !is_on_hold(entry))
+}
+
+/// The certificates that these lists revoke only for the time being.
+#[must_use]
+pub fn on_hold(lists: &[CertificateRevocationListDer<'_>]) -> CertificateIds {
+    listed(lists, is_on_hold)
+}
+
+fn is_on_hold(entry: &RevokedCertificate<'_>) -> bool {
+    let temporary = [ReasonCode::CertificateHold, ReasonCode::RemoveFromCRL];
+    entry
+        .reason_code()
+        .is_some_and(|(_critical, reason)| temporary.contains(&reason))
 }
 
 /// Malformed lists are left for webpki to report.

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use banyan_topology::{Node, Site, Topology};
 use banyan_wire::identity::{Identity, principal_of};
-use banyan_wire::v1::Revocations;
 use rcgen::ExtendedKeyUsagePurpose::ServerAuth;
 
 use crate::certificate::{authority_of, damaged};
@@ -238,8 +237,8 @@ impl Directory {
         Ok(revoked)
     }
 
-    /// What `crl.pem` and the document key set revoke for good, and `further` certificates.
-    pub fn revocations(&self, further: &[Certificate]) -> Result<Revocations, PkiError> {
+    /// What `crl.pem` and the document key set revoke, and `further` certificates.
+    pub fn revocations(&self, further: &[Certificate]) -> Result<crate::Revoked, PkiError> {
         revocation::revocations(&self.path, further)
     }
 

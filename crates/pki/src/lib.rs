@@ -41,6 +41,7 @@ pub use certificate::Certificate;
 pub use directory::Directory;
 pub use document_key::DocumentKeys;
 use files::{make_directory, refuse_if_used, write_file, write_pair};
+pub use revocation::Revoked;
 
 /// The default validity of a certificate, in days.
 pub const VALID_DAYS: u32 = 365;
@@ -109,6 +110,8 @@ pub enum PkiError {
         "the ABIS certificate needs an IP address or DNS name, without a port: run `banyan pki abis HOST`"
     )]
     AbisHost,
+    #[error(transparent)]
+    Pem(#[from] banyan_io::pem::FileError),
     #[error("{path} is damaged: {cause}")]
     Damaged { path: PathBuf, cause: String },
     #[error("cannot read {path}")]

@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use banyan_document::{KEY_SET_FILE, KeySet};
-use banyan_io::revocation::{CertificateId, permanent};
+use banyan_io::pem::{self, CertificateDer};
+use banyan_io::revocation::{CertificateId, on_hold, permanent};
 use banyan_wire::v1::{Revocations, RevokedCertificate, RevokedDocumentKey};
 use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
 use time::OffsetDateTime;
-use x509_parser::parse_x509_crl;
 use x509_parser::pem::parse_x509_pem;
+use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
 use crate::certificate::{authority_of, damaged};
 use crate::{AUTHORITY_DAYS, Authority, Certificate, PkiError, Validity, files, node_directory};
@@ -24,17 +25,58 @@ pub(crate) fn is_revoked(directory: &Path, certificate: &Certificate) -> Result<
         .any(|entry| entry.serial_number == certificate.serial))
 }
 
-/// What the directory's files revoke for good, and `further` certificates.
-pub(crate) fn revocations(
-    directory: &Path,
-    further: &[Certificate],
-) -> Result<Revocations, PkiError> {
-    let (bundle, key_set) = (directory.join(BUNDLE), directory.join(KEY_SET_FILE));
-    let lists = banyan_io::pem::crls(&bundle).map_err(damaged(&bundle))?;
-    for list in &lists {
-        parse_x509_crl(list).map_err(damaged(&bundle))?;
+/// What a directory's files revoke.
+#[derive(Debug, Default)]
+pub struct Revoked {
+    /// What can be revoked for good.
+    pub permanent: Revocations,
+    /// The number of certificates that are only on hold.
+    pub on_hold: usize,
+    /// The issuers of lists that were left out, because no `*-ca.pem` can verify them.
+    pub unknown_issuers: Vec<String>,
+}
+
+/// The certificates in the directory's `*-ca.pem` files.
+fn authorities(directory: &Path) -> Result<Vec<CertificateDer<'static>>, PkiError> {
+    let mut all = Vec::new();
+    for name in files::list(directory)?
+        .iter()
+        .filter(|it| it.ends_with("-ca.pem"))
+    {
+        all.extend(pem::read(&directory.join(name))?);
     }
-    let (listed, mut all) = (permanent(&lists), Revocations::default());
+    Ok(all)
+}
+
+/// What the directory's files revoke, and `further` certificates.
+pub(crate) fn revocations(directory: &Path, further: &[Certificate]) -> Result<Revoked, PkiError> {
+    let (bundle, key_set) = (directory.join(BUNDLE), directory.join(KEY_SET_FILE));
+    let (authorities, mut found, mut lists) =
+        (authorities(directory)?, Revoked::default(), Vec::new());
+    for der in pem::crls(&bundle)? {
+        let (_, list) =
+            parse_x509_crl(&der).map_err(|_| damaged(&bundle)("a list is malformed"))?;
+        let issuer = list.issuer();
+        let parsed = authorities.iter().flat_map(|it| parse_x509_certificate(it));
+        let named = Vec::from_iter(
+            parsed
+                .map(|(_, ca)| ca)
+                .filter(|ca| ca.subject().as_raw() == issuer.as_raw()),
+        );
+        if named.is_empty() {
+            found.unknown_issuers.push(issuer.to_string());
+        } else if named
+            .iter()
+            .any(|ca| list.verify_signature(ca.public_key()).is_ok())
+        {
+            lists.push(der.clone());
+        } else {
+            let cause = format!("the list of `{issuer}` is not signed by the CA of that name");
+            return Err(damaged(&bundle)(cause));
+        }
+    }
+    let (listed, all) = (permanent(&lists), &mut found.permanent);
+    found.on_hold = on_hold(&lists).len();
     let ids = listed.iter().chain(further.iter().map(|it| &it.id));
     for CertificateId { serial, issuer } in ids.cloned() {
         all.certificates.push(RevokedCertificate { issuer, serial });
@@ -51,7 +93,7 @@ pub(crate) fn revocations(
             });
         }
     }
-    Ok(all)
+    Ok(found)
 }
 
 /// Adds the certificates to their CAs' lists and copies the bundle to each node's directory.

@@ -196,7 +196,7 @@ fn revocation_covers_renewed_certificates_and_keeps_earlier_entries() {
 }
 
 #[test]
-fn a_certificate_on_hold_is_not_revoked_for_good() {
+fn only_a_verified_list_revokes_for_good_and_a_hold_does_not() {
     use rcgen::RevocationReason::{CertificateHold, KeyCompromise};
     let (folder, _topology) = made();
     let now = OffsetDateTime::now_utc();
@@ -222,11 +222,24 @@ fn a_certificate_on_hold_is_not_revoked_for_good() {
     let pem = list.signed_by(&authority.issuer).unwrap().pem().unwrap();
     let pki = Directory::open(folder.path(), false).unwrap();
     fs::write(pki.crl_file(), pem).unwrap();
-    let revoked = pki.revocations(&[]).unwrap().certificates;
+    let found = pki.revocations(&[]).unwrap();
+    assert_eq!((found.on_hold, found.unknown_issuers.len()), (1, 0));
+    let revoked = found.permanent.certificates;
     assert_eq!(
         Vec::from_iter(revoked.iter().map(|it| &it.serial)),
         ["a00", "ff"]
     );
+
+    let (other, _topology) = made();
+    let ca = folder.path().join("client-ca.pem");
+    fs::copy(other.path().join("client-ca.pem"), &ca).unwrap();
+    assert!(matches!(
+        pki.revocations(&[]),
+        Err(PkiError::Damaged { .. })
+    ));
+    fs::remove_file(ca).unwrap();
+    let found = pki.revocations(&[]).unwrap();
+    assert_eq!((found.permanent.len(), found.unknown_issuers.len()), (0, 1));
 }
 
 #[test]

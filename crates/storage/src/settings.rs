@@ -57,7 +57,16 @@ pub fn drill_full_until(directory: &Path) -> Setting<i64> {
     Setting::at(directory, "drill-full-until.json")
 }
 
+/// The file in which a node keeps the revocations that it enforces. A restore leaves it in place.
+pub(crate) const REVOCATIONS: &str = "revocations.json";
+
 impl Stores {
+    /// The revocations that this node has learned, which its state may not have yet.
+    #[must_use]
+    pub fn revocations(&self) -> Setting<banyan_wire::v1::Revocations> {
+        Setting::at(&self.directory, REVOCATIONS)
+    }
+
     /// The data directory.
     #[must_use]
     pub fn directory(&self) -> &Path {

@@ -210,7 +210,7 @@ fn content(directory: &Path) -> io::Result<Vec<OsString>> {
         let text = name.to_string_lossy();
         if !matches!(
             &*text,
-            "lock" | "lost+found" | STAGED | crate::ballast::FILE
+            "lock" | "lost+found" | STAGED | crate::ballast::FILE | crate::settings::REVOCATIONS
         ) && !text.starts_with(REPLACED)
         {
             names.push(name);

@@ -21,7 +21,8 @@ const COUNTED_MAX: u32 = 1_000;
 pub(super) const NOT_COVERED: &str = "Cards that record no signer are not covered: imported ones, \
     and those leased below feature level 4 or by a worker before 0.4.0. They have no `signer` in \
     `banyan --json card list --state printing,produced,active,held`. See \"Revoke a signer\" in \
-    docs/guides/cards.md.";
+    docs/guides/cards.md. Another certificate of the same key is covered only if it has signed \
+    at feature level 5, so revoke every certificate of a stolen key.";
 
 #[derive(Debug, Args)]
 pub(crate) struct RevokeSigner {

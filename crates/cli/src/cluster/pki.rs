@@ -106,6 +106,7 @@ impl From<PkiError> for Failure {
             | PkiError::NodeExists { .. }
             | PkiError::NameTaken { .. }
             | PkiError::AbisHost
+            | PkiError::Pem(_)
             | PkiError::OtherIssuer { .. }
             | PkiError::Identity(_) => Exit::Usage,
             PkiError::NoNode { .. } | PkiError::NoCertificate { .. } | PkiError::Read { .. } => {

@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use banyan_client::CallError;
 use banyan_operator::cluster::access::reason;
-use banyan_pki::{ABIS, Directory};
+use banyan_pki::{ABIS, Directory, Revoked};
+use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, MemberStatus, Revocations, RevokedDocumentKey};
 use clap::Args;
 use futures::future::join_all;
@@ -53,6 +54,8 @@ pub(crate) struct Shape {
     document_keys: Vec<String>,
     /// Whether the directory got a new document key, which the nodes need in order to sign.
     new_document_key: bool,
+    /// The parts of the directory's crl.pem that were not sent, each with the reason.
+    left_out: Vec<String>,
     /// The nodes that have confirmed the revocations.
     in_force: Vec<String>,
     /// The nodes whose own certificates are revoked.
@@ -86,10 +89,12 @@ impl Revoke {
             self.confirm(&session, &members, &wanted, &mut shape).await;
         }
         global.output().answer(&shape, || self.text(&shape));
-        Ok(match shape.unconfirmed.is_empty() {
-            true => Exit::Done,
-            false => Exit::Partial,
-        })
+        Ok(
+            match shape.unconfirmed.is_empty() && shape.left_out.is_empty() {
+                true => Exit::Done,
+                false => Exit::Partial,
+            },
+        )
     }
 
     /// Adds the names and keys to the directory's files. Returns all that those then revoke.
@@ -112,7 +117,9 @@ impl Revoke {
             refuse_unknown(&keys)?;
             shape.new_document_key = keys.is_new;
         }
-        let mut all = directory.revocations(&certificates)?;
+        let found = directory.revocations(&certificates)?;
+        shape.left_out = left_out(&found);
+        let mut all = found.permanent;
         // A dry run has not written these.
         let key = |id: &String| RevokedDocumentKey {
             id: id.clone(),
@@ -121,8 +128,9 @@ impl Revoke {
         all.document_keys.extend(self.document_key.iter().map(key));
         let all = all.without(&Revocations::default());
         if all.is_empty() {
-            let text = format!("nothing is revoked in {}", self.dir.display());
-            return Err(Failure::new(Exit::NotFound, text));
+            let mut lines = vec![format!("{} has nothing to revoke", self.dir.display())];
+            lines.extend(shape.left_out.iter().map(|it| format!("left out: {it}")));
+            return Err(Failure::new(Exit::NotFound, lines.join("; ")));
         }
         Ok(all)
     }
@@ -151,12 +159,12 @@ impl Revoke {
         let effect = if 2 * lost >= voters {
             "the cluster would stop"
         } else if self.superseded && names.iter().any(|it| self.names.contains(it)) {
-            "they would be cut off"
+            "a node would be cut off"
         } else {
             return Ok(names);
         };
         let text = format!(
-            "{} still use these certificates, so {effect}",
+            "these certificates are still in use on {}, so {effect}",
             names.join(", ")
         );
         Err(Failure::usage(text).with_advice(
@@ -208,6 +216,7 @@ impl Revoke {
         if !shape.dry_run {
             lines.push(format!("In force on {} node(s).", shape.in_force.len()));
         }
+        lines.extend(shape.left_out.iter().map(|it| format!("Left out: {it}.")));
         for (node, cause) in &shape.unconfirmed {
             lines.push(format!("Not confirmed by {node}: {cause}"));
         }
@@ -236,13 +245,29 @@ enum Standing {
     Unconfirmed(String),
 }
 
-fn offline_advice(failure: Failure) -> Failure {
-    match failure.exit {
-        Exit::Unavailable => failure.with_advice(
-            "Nothing was revoked. Without a leader, run `banyan pki revoke` and copy crl.pem to every node.",
-        ),
-        _ => failure,
+fn left_out(found: &Revoked) -> Vec<String> {
+    let unknown = |issuer| {
+        format!("the list of `{issuer}`, because no *-ca.pem in the directory has that CA")
+    };
+    let mut parts = Vec::from_iter(found.unknown_issuers.iter().map(unknown));
+    if found.on_hold > 0 {
+        parts.push(format!(
+            "{} certificate(s) on hold, which only a node with this crl.pem refuses",
+            found.on_hold
+        ));
     }
+    parts
+}
+
+/// Names the other way, for a cluster that has no leader or is below feature level 5.
+fn offline_advice(failure: Failure) -> Failure {
+    let is = |code: Code| failure.code.as_deref() == Some(code.label());
+    if failure.exit == Exit::Unavailable || is(Code::MethodUnknown) || is(Code::FeatureNotEnabled) {
+        return failure.with_advice(
+            "Nothing was revoked. This command needs a leader and a finalized upgrade. Without them, run `banyan pki revoke` and install crl.pem on every node.",
+        );
+    }
+    failure
 }
 
 /// Returns the entries that were new to the cluster.
@@ -269,7 +294,7 @@ async fn check(
 ) -> Result<v1::CheckRevocationsResponse, CallError> {
     let endpoint = match session.nodes.contains(&member.node) {
         true => member.node.clone(),
-        false => format!("https://{}", member.client_endpoint),
+        false => member.client_endpoint.clone(),
     };
     let mut result = v1::CheckRevocationsResponse {
         enforces_all: true,

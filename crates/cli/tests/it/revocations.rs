@@ -73,7 +73,15 @@ async fn one_command_revokes_everywhere_and_names_the_nodes_that_have_not_confir
     let answer = said.ends_with(0).answer("cluster revoke");
     assert_eq!(answer["in_force"], json!([VOTER, PROVINCE]));
     assert!(is_refused(&desk, "lan", VOTER) && is_refused(&desk, "lan", PROVINCE));
-    assert_eq!(revoke(&desk, "lan", 0)["certificates"], 0);
+    shell(
+        &desk,
+        &format!("grep -v '^{PROVINCE} =' copy/contexts.toml >copy/few.toml"),
+    );
+    let again = revoke(&desk, "lan --contexts copy/few.toml", 0);
+    assert_eq!(
+        (&again["certificates"], &again["in_force"]),
+        (&json!(0), &answer["in_force"])
+    );
 
     cluster.kill_node(PROVINCE).await.unwrap();
     assert!(revoke(&desk, "mai", 8)["unconfirmed"][PROVINCE].is_string());
@@ -104,6 +112,10 @@ async fn a_returning_province_learns_a_revocation_ahead_of_the_log() {
     until_refused(&desk, "lan", PROVINCE).await;
 
     cluster.kill_node(PROVINCE).await.unwrap();
+    shell(
+        &desk,
+        &format!("rm -f cluster/nodes/{PROVINCE}/data/revocations.json"),
+    );
     cluster.start_node(PROVINCE).unwrap();
     cluster.wait_answering(&province, WITHIN).await.unwrap();
     assert!(is_refused(&desk, "lan", PROVINCE));
@@ -190,6 +202,20 @@ async fn a_restore_to_an_earlier_time_keeps_revoked_certificates_and_document_ke
     let restore =
         format!("banyan backup restore --from repo --confirm banyan-typed --until {point}");
     assert!(shell(&desk, &restore).contains("1 certificate(s), 1 document key(s)"));
+    // The province has no registry until the voter runs. It must not deny that the person exists.
+    let mut cluster = LocalCluster::attach(&desk.folder.join("cluster")).unwrap();
+    cluster.start_node(PROVINCE).unwrap();
+    cluster
+        .wait_answering(&[PROVINCE.to_owned()], WITHIN)
+        .await
+        .unwrap();
+    assert!(is_refused(&desk, "lan", PROVINCE));
+    let read = format!("banyan --as centre@central --node {PROVINCE} --timeout 2 person get {pin}");
+    desk.types(&read).ends_with(5);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    shell(&desk, "rm cluster/nodes/*/data/revocations.json");
+
     let cluster = start(&desk, &[]).await;
     assert!(is_refused(&desk, "lan", VOTER) && is_refused(&desk, "lan", PROVINCE));
     let published = shell(&desk, "banyan --as centre@central document keys");

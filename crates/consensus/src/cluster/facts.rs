@@ -41,7 +41,6 @@ impl Consensus {
     }
 
     /// Resolves when a running node has applied facts other than `seen`.
-    #[must_use]
     pub fn facts_change(&self, seen: Arc<ClusterFacts>) -> BoxFuture<'static, ()> {
         let differ = move |facts: &ClusterFacts| !std::ptr::eq(facts, Arc::as_ptr(&seen));
         match self.peers() {

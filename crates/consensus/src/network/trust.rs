@@ -72,8 +72,8 @@ fn check_crls(
 ) -> Result<(), String> {
     let mut issuers = BTreeSet::new();
     for crl in crls {
-        let (_, crl) = x509_parser::parse_x509_crl(crl)
-            .map_err(|error| format!("a revocation list is malformed: {error}"))?;
+        let (_, crl) =
+            x509_parser::parse_x509_crl(crl).map_err(|_| "a revocation list is malformed")?;
         let issuer = crl.issuer();
         if !issuers.insert(issuer.as_raw().to_vec()) {
             return Err(format!("`{issuer}` has more than one revocation list"));

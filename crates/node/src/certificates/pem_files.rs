@@ -7,7 +7,8 @@ use std::{fmt, fs};
 
 use banyan_consensus::PeerTls;
 use banyan_io::blocking::Resource;
-use rustls_pki_types::pem::{self, PemObject};
+use banyan_io::pem::{self, Fault};
+use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
 use crate::config::TlsFiles;
@@ -77,7 +78,7 @@ impl PemFiles {
             .map_err(|error| match error {
                 TlsError::Unreadable {
                     path,
-                    source: pem::Error::NoItemsFound,
+                    source: Fault::NoItem,
                     ..
                 } => TlsError::Empty { path },
                 other => other,
@@ -104,7 +105,10 @@ impl PemFiles {
         self.certificates(paths.peer_certificate())?;
         self.key(paths.peer_key())?;
         self.crls()?;
-        let bytes = |path: &Path| self.bytes(path).unwrap_or_default().to_vec();
+        let bytes = |path: &Path| {
+            let text = pem::normalised(self.bytes(path).unwrap_or_default());
+            text.unwrap_or_default().into_bytes()
+        };
         Ok(PeerTls {
             authority_pem: [bytes(paths.peer_ca()), bytes(&paths.crl())].join(&b'\n'),
             certificate_pem: bytes(paths.peer_certificate()),
@@ -126,7 +130,7 @@ impl PemFiles {
         };
         let bytes = self
             .bytes(path)
-            .map_err(|kind| unreadable(pem::Error::Io(kind.into())))?;
-        banyan_io::pem::parse(bytes).map_err(unreadable)
+            .map_err(|kind| unreadable(Fault::Io(kind.into())))?;
+        pem::parse(bytes).map_err(unreadable)
     }
 }

@@ -25,7 +25,7 @@ pub enum TlsError {
         path: PathBuf,
         /// What the reader said.
         #[source]
-        source: rustls_pki_types::pem::Error,
+        source: banyan_io::pem::Fault,
     },
     /// A file holds no certificate.
     #[error("{path} holds no certificate")]

@@ -331,6 +331,7 @@ fn is_complete(all: &[Evidence; 3]) -> bool {
 }
 
 /// Loses each site in turn, and returns the services that stopped.
+#[expect(clippy::print_stdout, reason = "a failure shows its draw")]
 fn lose_each_site(seed: u64) -> BTreeSet<ClusterService> {
     let mut rng = StdRng::seed_from_u64(seed);
     let (mut lab, faults) = (Lab::start(), faults(&mut rng));

@@ -230,8 +230,8 @@ pub(crate) async fn list_cards(
     let read = move || Ok((query.page(&viewer)?, viewer.reading));
     let ((mut cards, cursor), reading) = service.read_apart(context, read).await?;
     super::specimens::mark_barred(service, &mut cards).await?;
-    let features = reading.read(|view| view.features())?;
-    let revoked = reading.read(|view| revoked_signers(view))?;
+    let (features, revoked) =
+        reading.read(|view| Ok((view.features()?, revoked_signers(view)?)))?;
     let ids = revoked.iter().map(SignerId::to_string).collect();
     let persons = cards.iter().map(|card| PersonId(card.person_id)).collect();
     let access = Access::new("ListCards", purpose, persons);

@@ -7,6 +7,7 @@ pub(crate) mod calls;
 pub(crate) mod files;
 pub(crate) mod following;
 
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use banyan_io::revocation::{CertificateId, CertificateIds};
@@ -42,6 +43,10 @@ pub(crate) struct Enforced {
     known: Mutex<Arc<Revocations>>,
     /// The facts that were last looked at.
     seen: Mutex<Arc<ClusterFacts>>,
+    /// How many certificates of the set this process has fetched from voters.
+    fetched: AtomicUsize,
+    /// How many of the known entries are in the data directory.
+    saved: AtomicUsize,
     /// Held while `known` is being replaced.
     turn: Mutex<()>,
 }
@@ -57,16 +62,6 @@ impl Enforced {
 
     pub(crate) fn document_keys(&self) -> Vec<RevokedDocumentKey> {
         self.known().document_keys.clone()
-    }
-
-    /// The reply to a peer that already knows `from` certificates.
-    pub(crate) fn page_from(&self, from: u64) -> Revocations {
-        let known = self.known();
-        let rest = known.certificates.iter().skip(from as usize);
-        Revocations {
-            certificates: rest.take(PEER_PAGE).cloned().collect(),
-            document_keys: known.document_keys.clone(),
-        }
     }
 
     /// Enforces further entries of the set.
@@ -106,6 +101,17 @@ impl Service {
             ..Enforced::default()
         });
         self
+    }
+
+    /// The reply to a peer that has the first `from` certificates of the set.
+    pub(crate) fn revocations_from(&self, from: u64) -> Option<Revocations> {
+        let facts = self.consensus.facts();
+        let recorded = facts.revoked.as_ref()?;
+        let rest = recorded.certificates.iter().skip(from as usize);
+        Some(Revocations {
+            certificates: rest.take(PEER_PAGE).cloned().collect(),
+            document_keys: recorded.document_keys.clone(),
+        })
     }
 
     /// The entries that the set lacks, as far as this node has applied the log.

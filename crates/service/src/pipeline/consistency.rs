@@ -127,6 +127,10 @@ impl ServiceParts {
             Some(opened) => opened?,
             None => Box::pin(self.open_waiting(context, level)).await?,
         };
+        if opened.as_of().position == 0 {
+            let text = "this node has no copy of the registry yet";
+            return Err(ErrorDetail::new(Code::NotFormed, text));
+        }
         if self.consensus.incarnation() != incarnation {
             // The cluster was begun anew in the entries that were waited for: the token is of the history before.
             self.level(consistency)?;

@@ -66,7 +66,7 @@ fn verdict(before: &StatusResponse, now: &StatusResponse, voters: &[StatusRespon
 #[test]
 fn a_failed_probe_counts_only_if_it_is_new() {
     let fails = || probe(ProbeState::Fails);
-    for now in [
+    for after in [
         with_evidence(|it| it.repository.as_mut().unwrap().probe = fails()),
         with_condition("matcher_unreachable", "nothing"),
         with_condition("cannot_restart", "nothing"),
@@ -83,9 +83,9 @@ fn a_failed_probe_counts_only_if_it_is_new() {
             });
         }),
     ] {
-        let found = verdict(&voter(1), &now, &[voter(2)]);
-        assert!(matches!(found, Verdict::Worse(_)), "{now:?}");
-        assert_eq!(verdict(&now, &now, &[voter(2)]), Verdict::Healthy);
+        let found = verdict(&voter(1), &after, &[voter(2)]);
+        assert!(matches!(found, Verdict::Worse(_)), "{after:?}");
+        assert_eq!(verdict(&after, &after, &[voter(2)]), Verdict::Healthy);
     }
     let [first, second] =
         [0, 1].map(|site| with_evidence(|it| it.image_stores[site].probe = fails()));
@@ -94,7 +94,7 @@ fn a_failed_probe_counts_only_if_it_is_new() {
 
 #[test]
 fn a_node_is_not_healthy_until_its_probes_have_results() {
-    for now in [
+    for after in [
         with_evidence(|it| it.repository = Some(StoreProbe::default())),
         with_evidence(|it| it.image_stores[1].probe = None),
         with_evidence(|it| it.image_stores[1].read_node_ids.clear()),
@@ -102,8 +102,8 @@ fn a_node_is_not_healthy_until_its_probes_have_results() {
         with_evidence(|it| it.restart = None),
         with_condition("stale", "consistency"),
     ] {
-        let found = verdict(&voter(1), &now, &[voter(2)]);
-        assert!(matches!(found, Verdict::Unsettled(_)), "{now:?}");
+        let found = verdict(&voter(1), &after, &[voter(2)]);
+        assert!(matches!(found, Verdict::Unsettled(_)), "{after:?}");
     }
     // Only voters probe the stores and the matcher.
     let mut learner = with_evidence(|it| (it.matcher, it.image_stores[0].probe) = (None, None));
@@ -113,7 +113,7 @@ fn a_node_is_not_healthy_until_its_probes_have_results() {
 
 #[test]
 fn what_a_rollout_causes_in_passing_does_not_count() {
-    for now in [
+    for after in [
         with_condition("survival_at_risk", "nothing"),
         with_condition("keys_differ", "nothing"),
         with_condition("repository_unusable", "nothing"),
@@ -121,7 +121,7 @@ fn what_a_rollout_causes_in_passing_does_not_count() {
         // Voter 3 is yet to get the same change.
         with_evidence(|it| it.image_stores[0].missing_node_ids = vec![3]),
     ] {
-        assert_eq!(verdict(&voter(1), &now, &[voter(2)]), Verdict::Healthy);
+        assert_eq!(verdict(&voter(1), &after, &[voter(2)]), Verdict::Healthy);
     }
 }
 

@@ -131,8 +131,12 @@ impl Service {
         loop {
             let (waited, status) = (began.elapsed(), self.consensus.status());
             let unheard = status.members.iter().filter(|(id, seen)| {
-                let is_in_doubt = |ago| (waited..election_max).contains(&ago);
-                **id != status.node && seen.votes && seen.acked.is_some_and(is_in_doubt)
+                // A new leader has not heard some voters yet.
+                let is_in_doubt = match seen.acked {
+                    Some(ago) => (waited..election_max).contains(&ago),
+                    None => status.role == Role::Leader && self.led_for() < election_max,
+                };
+                **id != status.node && seen.votes && is_in_doubt
             });
             let unheard = BTreeSet::from_iter(unheard.map(|it| *it.0));
             if unheard.is_empty() || waited >= within {

@@ -346,7 +346,7 @@ impl Service {
             lacks_image_store: self.images.is_none(),
             revoked: request
                 .revoked_from
-                .map(|it| self.revocations.page_from(it)),
+                .and_then(|it| self.revocations_from(it)),
         };
         let Some(from) = self.consensus.member(from) else {
             return reply;

@@ -2,8 +2,10 @@
 //!
 //! A node that has been away may need hours to catch up with the log, and serves local reads
 //! meanwhile. So it asks the voters for the set when it starts, and for as long as it is behind.
+//! It saves what it has learned, because a restore empties its state.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use banyan_consensus::Member;
@@ -14,6 +16,7 @@ use futures::stream::FuturesUnordered;
 use super::{PEER_PAGE, lock};
 use crate::Service;
 use crate::cluster::jobs::{Job, Outcome, Placement};
+use crate::pipeline::erased::spawn_blocking;
 
 const PERIOD: Duration = Duration::from_secs(2);
 const CALL_TIMEOUT: Duration = Duration::from_secs(14);
@@ -39,19 +42,31 @@ fn facts_change(service: &Service) -> futures::future::BoxFuture<'static, ()> {
 
 /// A node that is behind asks one voter in each run, in turn.
 async fn follow(service: &Service, turn: &mut usize) -> Result<Outcome, String> {
-    service.enforce_revocations()?;
-    if service.is_fresh() {
-        return Ok(Outcome::Done);
+    service.enforce_applied()?;
+    if !service.is_fresh() {
+        let voters = other_voters(service);
+        *turn = (*turn + 1) % voters.len().max(1);
+        if let Some(voter) = voters.get(*turn) {
+            tokio::select! {
+                asked = ask(service, voter, CALL_TIMEOUT) => asked?,
+                () = facts_change(service) => return Ok(Outcome::More),
+            };
+        }
     }
-    let voters = other_voters(service);
-    *turn = (*turn + 1) % voters.len().max(1);
-    if let Some(voter) = voters.get(*turn) {
-        tokio::select! {
-            asked = ask(service, voter, CALL_TIMEOUT) => asked?,
-            () = facts_change(service) => return Ok(Outcome::More),
-        };
+    save(service).await.map(|()| Outcome::Done)
+}
+
+async fn save(service: &Service) -> Result<(), String> {
+    let (enforced, file) = (&service.revocations, service.stores.revocations());
+    let known = enforced.known();
+    let count = known.len();
+    if enforced.saved.load(Relaxed) < count {
+        let written = spawn_blocking(move || file.write(&known)).await;
+        let written = written.map_err(std::io::Error::other).flatten();
+        written.map_err(|error| format!("cannot save the revocations: {error}"))?;
+        enforced.saved.store(count, Relaxed);
     }
-    Ok(Outcome::Done)
+    Ok(())
 }
 
 fn other_voters(service: &Service) -> Vec<Member> {
@@ -62,8 +77,10 @@ fn other_voters(service: &Service) -> Vec<Member> {
 
 /// Learns a voter's revocations. Returns whether that voter responded and is current.
 async fn ask(service: &Service, voter: &Member, mut within: Duration) -> Result<bool, String> {
-    let mut from = service.revocations.known().certificates.len();
+    let (facts, fetched) = (service.consensus.facts(), &service.revocations.fetched);
+    let applied = facts.revoked.as_ref().map_or(0, |it| it.certificates.len());
     loop {
+        let from = fetched.load(Relaxed).max(applied);
         let request = ExchangeRequest {
             revoked_from: Some(from as u64),
             ..ExchangeRequest::default()
@@ -74,19 +91,31 @@ async fn ask(service: &Service, voter: &Member, mut within: Duration) -> Result<
         };
         let page = reply.revoked.unwrap_or_default();
         service.revocations.learn(&page)?;
+        fetched.fetch_max(from + page.certificates.len(), Relaxed);
         if page.certificates.len() < PEER_PAGE {
             return Ok(reply.has_leader);
         }
-        (from, within) = (from + PEER_PAGE, CALL_TIMEOUT);
+        within = CALL_TIMEOUT;
     }
 }
 
 impl Service {
-    /// Enforces the revocations that this node has applied.
+    /// Enforces the revocations in the data directory of a starting node. Blocks.
     ///
     /// # Errors
     /// The TLS configuration could not be replaced.
     pub fn enforce_revocations(&self) -> Result<(), String> {
+        match self.stores.revocations().read() {
+            Ok(saved) => {
+                self.revocations.learn(&saved)?;
+                self.revocations.saved.store(saved.len(), Relaxed);
+            }
+            Err(error) => tracing::error!(%error, "using only the revocations in the state"),
+        }
+        self.enforce_applied()
+    }
+
+    fn enforce_applied(&self) -> Result<(), String> {
         let (enforced, facts) = (&self.revocations, self.consensus.facts());
         let seen = std::mem::replace(&mut *lock(&enforced.seen), Arc::clone(&facts));
         let Some(revoked) = &facts.revoked else {

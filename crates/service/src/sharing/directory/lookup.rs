@@ -22,7 +22,7 @@ pub(crate) async fn who_am_i(
 ) -> Result<v1::WhoAmIResponse, ErrorDetail> {
     let actor = context.actor();
     let (role, area) = role_to_wire(&actor.role);
-    service.open_reading(context, None).await?.read(|view| {
+    service.open_unconfirmed(context).await?.read(|view| {
         let mut purposes = Vec::new();
         for id in grants(view, context.organisation())? {
             let Some(granted) = view.entry(EntryKind::Purpose, &id)? else {
