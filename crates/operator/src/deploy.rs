@@ -204,6 +204,7 @@ pub async fn run(
             wait: apply.wait,
             needs_majority: apply.override_majority.is_none(),
             ignore_outbox: apply.ignore_outbox,
+            may_close_http: scope.retry,
             progress,
         };
         Box::pin(rollout.run(&mut plan)).await;

@@ -219,6 +219,29 @@ impl Directory {
         names: &[String],
         superseded_only: bool,
     ) -> Result<Vec<Certificate>, PkiError> {
+        let revoked = self.issued_to(names, superseded_only)?;
+        revocation::require_own(&self.path, &revoked)?;
+        revocation::revoke(&self.path, &revoked, self.dry_run)?;
+        Ok(revoked)
+    }
+
+    /// Like [`Self::revoke`], but also takes certificates of earlier CAs. The lists cannot revoke
+    /// those, so the caller must add the result to the cluster's replicated set.
+    pub fn revoke_for_cluster(
+        &self,
+        names: &[String],
+        superseded_only: bool,
+    ) -> Result<Vec<Certificate>, PkiError> {
+        let revoked = self.issued_to(names, superseded_only)?;
+        revocation::revoke(&self.path, &revoked, self.dry_run)?;
+        Ok(revoked)
+    }
+
+    fn issued_to(
+        &self,
+        names: &[String],
+        superseded_only: bool,
+    ) -> Result<Vec<Certificate>, PkiError> {
         let mut revoked = Vec::new();
         for name in names {
             for current in self.current(name)? {
@@ -233,7 +256,6 @@ impl Directory {
                 revoked.extend((!superseded_only).then_some(current));
             }
         }
-        revocation::revoke(&self.path, &revoked, self.dry_run)?;
         Ok(revoked)
     }
 

@@ -102,7 +102,9 @@ pub enum PkiError {
     NameTaken { name: String },
     #[error("{path} has no certificate for {name}")]
     NoCertificate { name: String, path: PathBuf },
-    #[error("{path} is not from this directory's CA: revoke it at the CA that issued it")]
+    #[error(
+        "{path} is not from this directory's CA: revoke it with `banyan cluster revoke`, or at the CA that issued it"
+    )]
     OtherIssuer { path: PathBuf },
     #[error(transparent)]
     Identity(#[from] banyan_wire::identity::IdentityFault),

@@ -130,19 +130,31 @@ pub(crate) fn revoke(
         .try_for_each(|node| files::replace(&node, &[(BUNDLE, &bundle)]))
 }
 
-/// Returns the CA's list with these certificates added, in PEM.
-fn extend(directory: &Path, name: &str, certificates: &[&Certificate]) -> Result<String, PkiError> {
-    let authority = Authority::read(directory, name)?;
-    let path = directory.join(format!("{name}-ca.pem"));
-    let (_, pem) = parse_x509_pem(authority.pem.as_bytes()).map_err(damaged(&path))?;
-    let issuer = pem.parse_x509().map_err(damaged(&path))?;
-    let mut revoked_certs = entries(directory, name)?;
+/// Refuses a certificate that none of the directory's lists can revoke.
+pub(crate) fn require_own(directory: &Path, certificates: &[Certificate]) -> Result<(), PkiError> {
     for certificate in certificates {
+        let name = authority_of(certificate.identity.as_ref());
+        let (authority, path) = (
+            Authority::read(directory, name)?,
+            directory.join(format!("{name}-ca.pem")),
+        );
+        let (_, pem) = parse_x509_pem(authority.pem.as_bytes()).map_err(damaged(&path))?;
+        let issuer = pem.parse_x509().map_err(damaged(&path))?;
         if certificate.id.issuer != issuer.subject().to_string() {
             return Err(PkiError::OtherIssuer {
                 path: certificate.path.clone(),
             });
         }
+    }
+    Ok(())
+}
+
+/// Returns the CA's list with these certificates added, in PEM.
+fn extend(directory: &Path, name: &str, certificates: &[&Certificate]) -> Result<String, PkiError> {
+    let authority = Authority::read(directory, name)?;
+    let path = directory.join(format!("{name}-ca.pem"));
+    let mut revoked_certs = entries(directory, name)?;
+    for certificate in certificates {
         let serial = &certificate.serial;
         if !revoked_certs.iter().any(|one| one.serial_number == *serial) {
             revoked_certs.push(entry(serial.clone(), OffsetDateTime::now_utc()));

@@ -196,6 +196,23 @@ fn revocation_covers_renewed_certificates_and_keeps_earlier_entries() {
 }
 
 #[test]
+fn only_the_cluster_can_revoke_the_certificate_of_an_earlier_ca() {
+    let ((folder, topology), (other, _)) = (made(), made());
+    for file in ["client-ca.pem", "client-ca.key"] {
+        fs::copy(other.path().join(file), folder.path().join(file)).unwrap();
+    }
+    let pki = Directory::open(folder.path(), false).unwrap();
+    let names = ["centre@central".to_owned()];
+    let new = pki.renew(&names, &topology, 30).unwrap().remove(0);
+    let refused = pki.revoke(&names, false);
+    assert!(matches!(refused, Err(PkiError::OtherIssuer { .. })));
+    let both = pki.revoke_for_cluster(&names, false).unwrap();
+    assert!(revocation::is_revoked(folder.path(), &new).unwrap());
+    let sent = pki.revocations(&both).unwrap().permanent.certificates;
+    assert!(sent.iter().any(|it| it.issuer != new.id.issuer));
+}
+
+#[test]
 fn only_a_verified_list_revokes_for_good_and_a_hold_does_not() {
     use rcgen::RevocationReason::{CertificateHold, KeyCompromise};
     let (folder, _topology) = made();
@@ -230,14 +247,17 @@ fn only_a_verified_list_revokes_for_good_and_a_hold_does_not() {
         ["a00", "ff"]
     );
 
-    let (other, _topology) = made();
-    let ca = folder.path().join("client-ca.pem");
-    fs::copy(other.path().join("client-ca.pem"), &ca).unwrap();
+    let forger = Issuer::from_ca_cert_pem(&authority.pem, KeyPair::generate().unwrap()).unwrap();
+    fs::write(
+        pki.crl_file(),
+        list.signed_by(&forger).unwrap().pem().unwrap(),
+    )
+    .unwrap();
     assert!(matches!(
         pki.revocations(&[]),
         Err(PkiError::Damaged { .. })
     ));
-    fs::remove_file(ca).unwrap();
+    fs::remove_file(folder.path().join("client-ca.pem")).unwrap();
     let found = pki.revocations(&[]).unwrap();
     assert_eq!((found.permanent.len(), found.unknown_issuers.len()), (0, 1));
 }

@@ -55,8 +55,7 @@ impl<'a> Restore<'a> {
             .await?;
         if let Some(time) = self.archive.describe(&mut succession.report).await? {
             let unread = self.unread_voters(&succession.report);
-            let cause =
-                format!("writes after {time} that reached only the previous disks of {unread}");
+            let cause = format!("writes after {time} that reached only the disks of {unread}");
             succession
                 .report
                 .unknown

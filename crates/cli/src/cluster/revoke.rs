@@ -106,7 +106,7 @@ impl Revoke {
         let directory = Directory::open(&self.dir, dry_run)?;
         let certificates = match self.names.is_empty() {
             true => Vec::new(),
-            false => directory.revoke(&self.names, self.superseded)?,
+            false => directory.revoke_for_cluster(&self.names, self.superseded)?,
         };
         if self.superseded && certificates.is_empty() {
             let text = "these names have no certificate that a renewal has replaced";

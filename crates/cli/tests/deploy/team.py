@@ -183,6 +183,12 @@ def settings():
         stops_at_one_voter(cause)
         edit(new, old)
 
+    step("an HTTP port that only the host itself reaches")
+    loopback = f'{COMMON}\nlisten.http = "127.0.0.1:7600"'
+    edit(COMMON, loopback)
+    assert "HTTP port" in problems(banyan("deploy apply --wait 15", 1), "n4")
+    edit(loopback, COMMON)
+
     step("a new backup key reaches all voters without a restart, and never only one")
     before = pids(*NODES)
     sh("openssl rand -hex 32 | cat - secrets/backup.key >secrets/next.key")
@@ -244,10 +250,11 @@ def provinces():
     step("a read-only disk, --skip and --only")
     on(4, "rm /etc/banyan/.deploy/filler; mount -o remount,ro /etc/banyan")
     edit('\nlog.level = "warn"', "")
-    result = banyan("deploy apply --skip n1,n2", 8)
-    assert outcomes(result) == {"n1": "left_out", "n2": "left_out", "n3": "done", "n4": "skipped"}
+    banyan("deploy apply --skip n1,n2", 2)
+    result = banyan("deploy apply --skip n1", 8)
+    assert outcomes(result) == {"n1": "left_out", "n2": "done", "n3": "done", "n4": "skipped"}
     assert "read-only" in problems(result, "n4") and rollouts(1)[-1] != rollouts(3)[-1]
-    assert outcomes(banyan("deploy apply --only n1 --only n2")) == {"n1": "done", "n2": "done", "n3": "left_out", "n4": "left_out"}
+    assert outcomes(banyan("deploy apply --only n1")) == {"n1": "done", "n4": "left_out"}
 
     step("a failure that no check foresees")
     on(4, "mount -o remount,rw /etc/banyan; mkdir /etc/banyan/.deploy/rollouts.new")

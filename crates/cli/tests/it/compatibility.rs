@@ -637,7 +637,16 @@ fn assert_same_values(old: &Value, new: &Value, place: &str) {
                 .iter()
                 .filter(|(key, _)| !CHANGING.contains(&key.as_str()))
             {
-                assert_same_values(old, &new[key], &format!("{place}.{key}"));
+                // From level 5, `card stats` counts the cards of revoked signers apart.
+                let apart = new["signer_revoked"].as_u64().filter(|_| key == "holders");
+                let whole = apart
+                    .zip(new[key].as_u64())
+                    .map(|(apart, rest)| Value::from(apart + rest));
+                assert_same_values(
+                    old,
+                    whole.as_ref().unwrap_or(&new[key]),
+                    &format!("{place}.{key}"),
+                );
             }
         }
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {

@@ -75,7 +75,9 @@ async fn one_command_revokes_everywhere_and_names_the_nodes_that_have_not_confir
     assert!(is_refused(&desk, "lan", VOTER) && is_refused(&desk, "lan", PROVINCE));
     shell(
         &desk,
-        &format!("grep -v '^{PROVINCE} =' copy/contexts.toml >copy/few.toml"),
+        &format!(
+            "sed '/operator@central..endpoints/,/^$/{{/^{PROVINCE} =/d}}' copy/contexts.toml >copy/few.toml"
+        ),
     );
     let again = revoke(&desk, "lan --contexts copy/few.toml", 0);
     assert_eq!(
@@ -210,7 +212,8 @@ async fn a_restore_to_an_earlier_time_keeps_revoked_certificates_and_document_ke
         .await
         .unwrap();
     assert!(is_refused(&desk, "lan", PROVINCE));
-    let read = format!("banyan --as centre@central --node {PROVINCE} --timeout 2 person get {pin}");
+    let read =
+        format!("banyan --as registrar@nghe-an --node {PROVINCE} --timeout 2 person get {pin}");
     desk.types(&read).ends_with(5);
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);

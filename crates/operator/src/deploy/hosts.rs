@@ -150,6 +150,13 @@ impl Host {
         Some(Topology::parse(self.texts.get(TOPOLOGY)?).ok()?.topology)
     }
 
+    /// Whether the node already serves its HTTP endpoint, and this machine reaches it.
+    pub(super) fn has_open_http_port(&self, node: &Node) -> bool {
+        self.serves.contains(&node.ports().http)
+            && !self.may_have_moved(node)
+            && !self.is_http_hidden
+    }
+
     /// Whether the running node may still listen on an address that the topology has replaced.
     fn may_have_moved(&self, node: &Node) -> bool {
         let installed = self.topology();
@@ -214,14 +221,8 @@ pub(super) async fn inspect(settings: &Settings, scope: &Scope) -> Hosts {
         }
         host.cannot_reach = ask(node, &call).await?.lines().map(str::to_owned).collect();
         host.cannot_reach.sort();
-        let is_hidden = async |port, endpoint: String| {
-            let connect = tokio::net::TcpStream::connect(endpoint);
-            listens(node, port)
-                && !matches!(
-                    tokio::time::timeout(CONNECT_WITHIN, connect).await,
-                    Ok(Ok(_))
-                )
-        };
+        let is_hidden =
+            async |port, endpoint: String| listens(node, port) && !accepts(&endpoint).await;
         (host.is_hidden, host.is_http_hidden) = futures::join!(
             is_hidden(node.ports().client, node.client_endpoint()),
             is_hidden(node.ports().http, node.http_endpoint())
@@ -263,4 +264,13 @@ pub async fn in_parallel<T, R>(items: &[T], work: impl AsyncFn(&T) -> R) -> Vec<
         .collect()
         .await;
     done.into_values().collect()
+}
+
+/// Whether this machine can connect to an endpoint.
+pub(super) async fn accepts(endpoint: &str) -> bool {
+    let connect = tokio::net::TcpStream::connect(endpoint);
+    matches!(
+        tokio::time::timeout(CONNECT_WITHIN, connect).await,
+        Ok(Ok(_))
+    )
 }

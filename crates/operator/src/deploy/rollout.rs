@@ -58,6 +58,8 @@ pub(super) struct Rollout<'a> {
     pub(super) wait: Duration,
     pub(super) needs_majority: bool,
     pub(super) ignore_outbox: bool,
+    /// Whether a node may stop accepting HTTP connections from this machine.
+    pub(super) may_close_http: bool,
     pub(super) progress: &'a dyn Fn(&str),
 }
 

@@ -28,6 +28,13 @@ impl Scope {
         if selected.is_empty() {
             return Err(DeployError::Invalid("every node is left out".into()));
         }
+        // Any two majorities share a voter, so each rollout sees the one before it.
+        let skipped = topology.voters().filter(|it| !self.contacts(it)).count();
+        if skipped > 0 && 2 * skipped >= topology.voters().count() {
+            let text =
+                "most voters' hosts must record the rollout; skip fewer voters, or use --only";
+            return Err(DeployError::Invalid(text.into()));
+        }
         for node in selected {
             if let Some(other) = others.iter().find(|it| it.host() == node.host()) {
                 return Err(DeployError::Invalid(format!(

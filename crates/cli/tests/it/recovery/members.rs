@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{WITHIN, finish, json, shows};
 use crate::backup::{archived, look_up, shell};
 use crate::cards::register;
-use crate::desk::{self, Nodes};
+use crate::desk::{self, Nodes, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_takes_the_archived_members_if_the_topology_lists_a_removed_first_voter() {
@@ -93,8 +93,13 @@ async fn a_recovery_keeps_a_province_that_is_ahead_if_a_source_has_its_entries()
     let survivor = ["da-nang-1".to_owned()];
     cluster.stop_nodes(&survivor, WITHIN).await.unwrap();
     let pin = register(&desk, 1);
-    let read = format!("banyan --as centre@central --node nghe-an-1 person get {pin}");
-    shows(&desk, &format!("{read} && echo REPLICATED"), "REPLICATED").await;
+    let replicated = || {
+        let status = json(&desk, "cluster status", 8);
+        let mut nodes = status["nodes"].as_array().unwrap().iter();
+        let has_it = nodes.any(|it| it["node"] == "nghe-an-1" && it["persons"] == 1);
+        has_it.then_some(()).ok_or(status.to_string())
+    };
+    eventually("the province to have the write", replicated).await;
     for node in ["central-1", "recovery-1"] {
         cluster.kill_node(node).await.unwrap();
     }

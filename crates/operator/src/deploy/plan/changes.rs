@@ -47,7 +47,9 @@ impl Site<'_> {
     pub(super) fn check_changeable(&self) -> Result<(), String> {
         let host = self.host;
         if let Some(what) = self.survey.unseen(self.node, host, self.files) {
-            return Err(format!("it has {what}"));
+            return Err(format!(
+                "it has {what}; see docs/operate/deployment.md#the-record-of-rollouts"
+            ));
         }
         if host.is_read_only {
             return Err("its /etc/banyan is read-only".into());

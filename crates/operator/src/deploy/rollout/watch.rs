@@ -10,6 +10,7 @@ use futures::future::join_all;
 
 use super::super::cluster::is_heard;
 use super::super::health::{Verdict, View, compare};
+use super::super::hosts::accepts;
 use super::super::plan::{Action, Step};
 use super::{Rollout, Stop, on};
 use crate::host::HostError;
@@ -136,6 +137,13 @@ impl Rollout<'_> {
         let Some(before) = self.before.of(node) else {
             return Verdict::Healthy;
         };
+        let (host, http) = (self.hosts[node.name()].as_ref(), node.http_endpoint());
+        let was_open = host.is_ok_and(|it| it.has_open_http_port(node));
+        if was_open && !self.may_close_http && !accepts(&http).await {
+            return Verdict::Worse(format!(
+                "this machine no longer reaches its HTTP port {http}"
+            ));
+        }
         // A voter that does not respond says nothing about this node.
         let asked = voters.iter().map(|it| self.cluster.status(it.id().get()));
         let now = Vec::from_iter(join_all(asked).await.into_iter().flatten());

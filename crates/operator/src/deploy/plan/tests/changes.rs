@@ -79,6 +79,9 @@ fn only_selected_nodes_are_planned() {
         assert!(matches!(world.try_plan(), Err(DeployError::Invalid(_))));
     }
     world.scope.only.clear();
+    world.scope.skip = vec!["n1".into(), "n2".into()];
+    assert!(matches!(world.try_plan(), Err(DeployError::Invalid(_))));
+    world.scope.skip = vec!["n4".into()];
     world.ask_for("[[nodes]]\nid = 5\nname = 'n5'\nsite = 'nghe-an'\nrole = 'learner'");
     assert!(matches!(world.try_plan(), Err(DeployError::Invalid(_))));
 }
