@@ -63,8 +63,8 @@ pub(crate) const REVOCATIONS: &str = "revocations.json";
 impl Stores {
     /// The revocations that this node has learned, which its state may not have yet.
     #[must_use]
-    pub fn revocations(&self) -> Setting<banyan_wire::v1::Revocations> {
-        Setting::at(&self.directory, REVOCATIONS)
+    pub fn revocations<T>(&self) -> Setting<T> {
+        Setting(self.directory.join(REVOCATIONS), PhantomData)
     }
 
     /// The data directory.

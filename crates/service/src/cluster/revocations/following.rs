@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use banyan_consensus::Member;
 use banyan_wire::internal_v1::ExchangeRequest;
+use banyan_wire::v1::Revocations;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 
@@ -57,7 +58,10 @@ async fn follow(service: &Service, turn: &mut usize) -> Result<Outcome, String> 
 }
 
 async fn save(service: &Service) -> Result<(), String> {
-    let (enforced, file) = (&service.revocations, service.stores.revocations());
+    let (enforced, file) = (
+        &service.revocations,
+        service.stores.revocations::<Revocations>(),
+    );
     let known = enforced.known();
     let count = known.len();
     if enforced.saved.load(Relaxed) < count {
@@ -105,7 +109,7 @@ impl Service {
     /// # Errors
     /// The TLS configuration could not be replaced.
     pub fn enforce_revocations(&self) -> Result<(), String> {
-        match self.stores.revocations().read() {
+        match self.stores.revocations::<Revocations>().read() {
             Ok(saved) => {
                 self.revocations.learn(&saved)?;
                 self.revocations.saved.store(saved.len(), Relaxed);
