@@ -254,7 +254,7 @@ def provinces():
     result = banyan("deploy apply --skip n1", 8)
     assert outcomes(result) == {"n1": "left_out", "n2": "done", "n3": "done", "n4": "skipped"}
     assert "read-only" in problems(result, "n4") and rollouts(1)[-1] != rollouts(3)[-1]
-    assert outcomes(banyan("deploy apply --only n1")) == {"n1": "done", "n4": "left_out"}
+    assert outcomes(banyan("deploy apply --only n1")) == {"n1": "done", "n2": "left_out", "n3": "left_out", "n4": "left_out"}
 
     step("a failure that no check foresees")
     on(4, "mount -o remount,rw /etc/banyan; mkdir /etc/banyan/.deploy/rollouts.new")
