@@ -56,7 +56,7 @@ pub fn retained_from(view: &dyn View, card: &Card) -> Result<Option<Timestamp>, 
 }
 
 /// Keeps a file's images while a review needs them. If their period has passed by the last
-/// decision, it ends then, so that whoever follows the cutoff sees them expire.
+/// decision, it ends then, so that incremental scans for expired images find them.
 pub(super) fn follow_reviews(
     view: &dyn View,
     id: CardId,
