@@ -2,15 +2,16 @@
 # Controls a packaged node over SSH, for clusters that `banyan deploy` does not manage. Needs
 # passwordless sudo.
 set -euo pipefail
-usage='usage: control push|init|start|stop|kill|runs NODE ADDRESS'
+usage='usage: control push|init|start|stop|kill|freeze|can-freeze|runs NODE ADDRESS'
 : "${3:?$usage}"
 node=$2 address=$3 unit=banyand@$2 revive=banyand-revive-$2
 [[ $node =~ ^[a-z0-9-]+$ && ${BANYAN_RESTART_AFTER:-0} =~ ^[0-9]+$ ]] || { echo "$usage" >&2 && exit 2; }
 remote() { ssh -oBatchMode=yes -oConnectTimeout=5 -- "$address" "sudo sh -ec '$1'"; }
 pack() { tar -cf - --owner=root:0 --group=banyan:0 --mode=u=rwX,g=rX,o= "$@"; }
-# In a drill, the host starts the node by itself if the workstation does not.
+# In a drill, the host thaws or starts the node by itself if the workstation does not.
+wake="systemctl kill --signal=CONT $unit 2>/dev/null || true; systemctl start $unit"
 disarm="systemctl stop $revive.timer 2>/dev/null || true"
-arm=${BANYAN_RESTART_AFTER:+"$disarm; systemd-run --quiet --collect --unit $revive --on-active $BANYAN_RESTART_AFTER --timer-property AccuracySec=1s systemctl start $unit;"}
+arm=${BANYAN_RESTART_AFTER:+"$disarm; systemd-run --quiet --collect --unit $revive --on-active $BANYAN_RESTART_AFTER --timer-property AccuracySec=1s sh -c \"$wake\";"}
 
 case $1 in
 push)
@@ -30,10 +31,12 @@ push)
   ;;
 init) remote "runuser -u banyan -- timeout --foreground --preserve-status 3 banyand --config /etc/banyan/$node.toml --first-start; systemctl enable $unit" ;;
 # A node that cannot start usually exits within a second.
-start) remote "systemctl start $unit; sleep 1; systemctl is-active --quiet $unit; $disarm" ;;
+start) remote "$wake; sleep 1; systemctl is-active --quiet $unit; $disarm" ;;
 stop) remote "$arm systemctl stop $unit" ;;
 # Without the stop, systemd would restart the node during a drill.
 kill) remote "$arm systemctl kill --signal=KILL $unit; systemctl stop $unit" ;;
+freeze) remote "systemctl is-active --quiet $unit; $arm systemctl kill --signal=STOP $unit" ;;
+can-freeze) ;;
 runs) remote "systemctl is-active --quiet $unit" ;;
 *) echo "$usage" >&2 && exit 2 ;;
 esac

@@ -495,6 +495,7 @@ mod tests {
             "member remove",
             "drill run node-down",
             "drill run site-down",
+            "drill run site-silent",
             "drill run partition",
             "drill run province-cut-off",
             "drill run leader-transfer",

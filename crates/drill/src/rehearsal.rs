@@ -260,7 +260,7 @@ pub async fn run(
         .extend(failures.map(|why| Violation::Unsettled { why }));
     let longest_pause = history::longest_pause(&writes, struck.from, until);
     let rto = match &plan.strike {
-        Strike::Kill(_) | Strike::Cut(_) | Strike::Fill(_) if !is_damage => {
+        Strike::Kill(_) | Strike::Freeze(_) | Strike::Cut(_) | Strike::Fill(_) if !is_damage => {
             history::pause_at_fault(&writes, struck.from, struck.until)
         }
         _ => Some(longest_pause),

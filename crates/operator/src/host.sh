@@ -277,17 +277,20 @@ runs() { systemctl is-active --quiet "banyand@$1"; }
 # NODE LINES
 logs() { journalctl --quiet --no-pager --output cat --lines "$2" --unit "banyand@$1"; }
 
-# NODE SECONDS. The host starts the node by itself then, should a drill not come back to it.
+# NODE SECONDS. The host thaws or starts the node by itself then, should a drill not come back to it.
 revive() {
   end_unit "banyand-revive-$1.timer"
   systemd-run --quiet --collect --unit "banyand-revive-$1" --on-active "$2" \
-    --timer-property AccuracySec=1s systemctl start "banyand@$1"
+    --timer-property AccuracySec=1s \
+    sh -c "systemctl kill --signal=CONT banyand@$1; systemctl start banyand@$1"
 }
 start_node() {
+  systemctl kill --signal=CONT "banyand@$1" 2>/dev/null || true
   systemctl start "banyand@$1"
   end_unit "banyand-revive-$1.timer"
 }
 stop_node() { systemctl stop "banyand@$1"; }
+freeze_node() { runs "$1" && systemctl kill --signal=STOP "banyand@$1"; }
 # Without the stop, systemd would restart the node.
 kill_node() {
   systemctl kill --signal=KILL "banyand@$1"

@@ -15,30 +15,33 @@ pub struct SiteCommands {
     pub kill: SiteCommand,
     /// Succeeds where a node runs.
     pub runs: SiteCommand,
+    /// Suspends a node, which then answers nothing and closes no connection. Only `site-silent`
+    /// needs it.
+    pub freeze: Option<SiteCommand>,
 }
 
 impl SiteCommands {
     /// The commands of the script `./control`.
     pub fn of_control_script() -> Self {
-        let command = |verb| {
-            let parts = ["./control", verb, "{node}", "{address}"];
-            SiteCommand(parts.map(str::to_owned).to_vec())
-        };
+        let command = SiteCommand::of_control_script;
         Self {
             start: command("start"),
             stop: command("stop"),
             kill: command("kill"),
             runs: command("runs"),
+            freeze: Some(command("freeze")),
         }
     }
 
-    pub(crate) fn by_key(&self) -> [(&'static str, &SiteCommand); 4] {
-        [
+    pub(crate) fn by_key(&self) -> impl Iterator<Item = (&'static str, &SiteCommand)> {
+        let required = [
             ("start", &self.start),
             ("stop", &self.stop),
             ("kill", &self.kill),
             ("runs", &self.runs),
-        ]
+        ];
+        let freeze = self.freeze.iter().map(|it| ("freeze", it));
+        required.into_iter().chain(freeze)
     }
 }
 
@@ -47,6 +50,12 @@ impl SiteCommands {
 pub struct SiteCommand(pub(crate) Vec<String>);
 
 impl SiteCommand {
+    /// A verb of the script `./control`.
+    pub fn of_control_script(verb: &str) -> Self {
+        let parts = ["./control", verb, "{node}", "{address}"];
+        Self(parts.map(str::to_owned).to_vec())
+    }
+
     /// The program and its arguments for one node.
     pub fn for_node(&self, node: &Node) -> (String, Vec<String>) {
         let filled = |part: &String| {
@@ -75,10 +84,13 @@ pub(crate) fn check(key: &str, raw: RawCommands, faults: &mut Faults) -> Option<
     let stop = command("stop", raw.stop);
     let kill = command("kill", raw.kill);
     let runs = command("runs", raw.runs);
+    let has_freeze = raw.freeze != Value::Missing;
+    let freeze = has_freeze.then(|| command("freeze", raw.freeze)).flatten();
     Some(SiteCommands {
         start: start?,
         stop: stop?,
         kill: kill?,
         runs: runs?,
+        freeze,
     })
 }

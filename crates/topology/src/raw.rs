@@ -88,6 +88,7 @@ pub(crate) struct RawCommands {
     pub(crate) stop: Value<Vec<String>>,
     pub(crate) kill: Value<Vec<String>>,
     pub(crate) runs: Value<Vec<String>>,
+    pub(crate) freeze: Value<Vec<String>>,
 }
 
 #[derive(Debug, Default, Deserialize)]

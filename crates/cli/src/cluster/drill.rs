@@ -70,6 +70,8 @@ pub(crate) enum Drill {
     NodeDown(NodeDown),
     /// Kill all nodes of a site under load, keep writing, then restart them and verify the data
     SiteDown(SiteDown),
+    /// Freeze all nodes of a site under load, as in a power cut, then restart them and verify the data
+    SiteSilent(SiteDown),
     /// Isolate a running site under load, then heal the partition
     Partition(Partition),
     /// Isolate a province under load while it keeps serving local reads
@@ -218,6 +220,9 @@ impl Drill {
             Self::SiteDown(SiteDown { site, away, how }) => {
                 (Scenario::SiteDown { site }, Some(away.down), how)
             }
+            Self::SiteSilent(SiteDown { site, away, how }) => {
+                (Scenario::SiteSilent { site }, Some(away.down), how)
+            }
             Self::Partition(Partition { site, away, how }) => {
                 (Scenario::Partition { site }, Some(away.down), how)
             }
@@ -352,6 +357,7 @@ fn plan_failure(error: &PlanError) -> Failure {
         PlanError::NotWhole { .. } | PlanError::Recovered { .. } | PlanError::NoLeader => {
             Failure::because(Exit::Unavailable, error).with_next(status)
         }
+        PlanError::CannotFreeze { .. } => Failure::because(Exit::Usage, error),
         PlanError::NotVoter { .. }
         | PlanError::Leads { .. }
         | PlanError::NobodyElse

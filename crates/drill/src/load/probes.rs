@@ -113,20 +113,21 @@ impl Probes {
             &nodes.iter().collect::<Vec<_>>(),
             once,
         )?;
-        let names = nodes
+        let names: BTreeMap<_, _> = nodes
             .iter()
             .map(|node| (node.id().get(), node.name().to_owned()))
             .collect();
         let mut watchers = JoinSet::new();
-        let voters = cluster.topology().voters();
-        let voters = voters.map(|node| node.name().to_owned()).collect();
-        watchers.spawn(watch_leader(
-            operator,
-            voters,
-            names,
-            history.clone(),
-            stopped,
-        ));
+        // One each, so that a silent voter does not delay the news of its successor.
+        for voter in cluster.topology().voters() {
+            watchers.spawn(watch_leader(
+                operator.clone(),
+                voter.name().to_owned(),
+                names.clone(),
+                history.clone(),
+                stopped.clone(),
+            ));
+        }
         Ok(Probes {
             stop,
             readers,
@@ -148,8 +149,20 @@ impl Probes {
             seen.looks.extend(ended.map_err(ClientPanicked)?);
         }
         seen.probes.sort_by_key(|probe| probe.started);
+        keep_newest(&mut seen.looks);
         Ok(seen)
     }
+}
+
+/// Orders the looks by time, and drops those of a voter that was behind another.
+fn keep_newest(looks: &mut Vec<Look>) {
+    looks.sort_by_key(|look| look.at);
+    let mut newest = (0, false);
+    looks.retain(|look| {
+        let news = (look.term, look.leader.is_some());
+        newest = newest.max(news);
+        news == newest
+    });
 }
 
 /// Each node with the delay of its first probe and the interval between its probes.
@@ -233,7 +246,7 @@ impl Asking {
 
 async fn watch_leader(
     operator: Client,
-    voters: Vec<String>,
+    voter: String,
     names: BTreeMap<u64, String>,
     history: History,
     mut stopped: watch::Receiver<bool>,
@@ -246,12 +259,8 @@ async fn watch_leader(
             _ = stopped.wait_for(|stopped| *stopped) => return looks,
             _ = ticks.tick() => {}
         }
-        let told = access::status_of_all(&operator, &voters).await;
-        let newest = told
-            .values()
-            .filter_map(|status| status.as_ref().ok())
-            .max_by_key(|status| (status.term, status.leader_id != 0));
-        if let Some(status) = newest {
+        if let Ok(status) = Box::pin(operator.status(&voter)).await {
+            let status = status.answer;
             looks.push(Look {
                 at: history.now(),
                 term: status.term,
@@ -394,6 +403,27 @@ mod tests {
         assert_eq!(pause(&away, 2_000), ms(0));
         assert_eq!(seen.staleness_max(&[], ms(0), ms(2_000)), Some(ms(700)));
         assert_eq!(seen.staleness_max(&away, ms(0), ms(2_000)), Some(ms(30)));
+    }
+
+    #[test]
+    fn a_voter_that_is_behind_does_not_bring_an_old_leader_back() {
+        let look = |(at, term, leader): (u64, u64, Option<&str>)| Look {
+            at: ms(at),
+            term,
+            leader: leader.map(str::to_owned),
+        };
+        let (old, new) = (Some("a"), Some("b"));
+        let told = [
+            (0, 3, old),
+            (2, 3, old),
+            (4, 4, None),
+            (1, 4, None),
+            (3, 4, new),
+        ];
+        let mut looks = Vec::from(told.map(look));
+        keep_newest(&mut looks);
+        let kept = Vec::from_iter(looks.iter().map(|it| it.at));
+        assert_eq!(kept, [0, 1, 3].map(ms));
     }
 
     #[test]

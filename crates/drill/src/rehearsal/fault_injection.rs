@@ -59,7 +59,10 @@ pub(super) async fn carry_out(
         };
     }
     match &plan.strike {
-        Strike::Kill(nodes) => kill(cluster, nodes, options, history, observer).await,
+        Strike::Kill(nodes) => end(cluster, nodes, Loss::Kill, options, history, observer).await,
+        Strike::Freeze(nodes) => {
+            end(cluster, nodes, Loss::Freeze, options, history, observer).await
+        }
         Strike::Cut(nodes) => cut(cluster, nodes, while_cut, options, history, observer).await,
         Strike::Lead(node) => lead(cluster, node, history, observer).await,
         Strike::Restart(nodes) => restart(cluster, nodes, options, history, observer).await,
@@ -69,25 +72,50 @@ pub(super) async fn carry_out(
     }
 }
 
-async fn kill(
+/// How nodes are lost.
+#[derive(Clone, Copy)]
+enum Loss {
+    /// The kernel closes their connections, so peers and clients learn of it at once.
+    Kill,
+    /// Nobody is told, as in a power cut. They are killed only when the outage is over.
+    Freeze,
+}
+
+async fn end(
     cluster: &mut LocalCluster,
     nodes: &[String],
+    loss: Loss,
     options: &Options,
     history: &History,
     observer: &mut dyn Observer,
 ) -> Result<Struck, DrillError> {
-    observer.note(&format!("SIGKILL to {}", nodes.join(", ")));
+    let signal = match loss {
+        Loss::Kill => "SIGKILL",
+        Loss::Freeze => "SIGSTOP",
+    };
+    observer.note(&format!("{signal} to {}", nodes.join(", ")));
     let leader_lost = holds_leader(cluster, nodes).await?;
     cluster.will_end_for(nodes, options.down)?;
     let from = history.now();
-    let missed = cluster.send_kill(nodes)?;
+    let missed = match loss {
+        Loss::Kill => cluster.send_kill(nodes)?,
+        Loss::Freeze => cluster.send_freeze(nodes)?,
+    };
     let until = history.now();
     // A loss that did not happen shows nothing.
     if let Some(node) = missed.into_iter().next() {
         return Err(ClusterError::NotRunning { node }.into());
     }
-    cluster.reap(nodes).await?;
-    tokio::time::sleep(options.down).await;
+    match loss {
+        Loss::Kill => {
+            cluster.reap(nodes).await?;
+            tokio::time::sleep(options.down).await;
+        }
+        Loss::Freeze => {
+            require_silence(cluster, nodes, options.down).await?;
+            cluster.kill(nodes).await?;
+        }
+    }
 
     let back = history.now();
     cluster.start_again(nodes, START_PATIENCE).await?;
@@ -100,6 +128,25 @@ async fn kill(
         ..Struck::default()
     };
     whole_again(cluster, nodes, struck, options, history, observer).await
+}
+
+/// Waits for `time`, and fails if one of the nodes answers: a site's command may have done nothing.
+async fn require_silence(
+    cluster: &LocalCluster,
+    nodes: &[String],
+    time: Duration,
+) -> Result<(), ClusterError> {
+    let (operator, end) = (cluster.operator()?, tokio::time::Instant::now() + time);
+    // A process takes a moment to stop.
+    tokio::time::sleep(time / 2).await;
+    let statuses = tokio::time::timeout_at(end, access::status_of_all(&operator, nodes)).await;
+    let mut statuses = statuses.unwrap_or_default().into_iter();
+    if let Some((node, _)) = statuses.find(|(_, status)| status.is_ok()) {
+        let source = std::io::Error::other("it still answers after the command that freezes it");
+        return Err(ClusterError::Signal { node, source });
+    }
+    tokio::time::sleep_until(end).await;
+    Ok(())
 }
 
 async fn cut(

@@ -17,6 +17,8 @@ use crate::rehearsal::scenario::Scenario;
 pub enum Strike {
     /// SIGKILL to all of them at one moment.
     Kill(Vec<String>),
+    /// SIGSTOP to all of them at one moment. They are killed before they start again.
+    Freeze(Vec<String>),
     /// They run on; they and all others hear nothing of each other.
     Cut(Vec<String>),
     /// Leadership goes to this voter.
@@ -32,10 +34,10 @@ pub enum Strike {
 }
 
 impl Strike {
-    /// Who is killed, cut off or stopped by its disk, all at one moment; none where nobody is.
+    /// Who is killed, frozen, cut off or stopped by its disk, all at one moment; none where nobody is.
     pub fn away(&self) -> Option<&[String]> {
         match self {
-            Strike::Kill(nodes) | Strike::Cut(nodes) => Some(nodes),
+            Strike::Kill(nodes) | Strike::Freeze(nodes) | Strike::Cut(nodes) => Some(nodes),
             Strike::Fill(node) => Some(std::slice::from_ref(node)),
             Strike::Lead(_) | Strike::Restart(_) | Strike::Slow(_) | Strike::Stall(_) => None,
         }
@@ -90,6 +92,10 @@ pub enum PlanError {
     NobodyElse,
     #[error("no province has only learners")]
     NoProvince,
+    #[error(
+        "the site {site} has no command that freezes a node: add `freeze` to its [sites.commands], or update ./control from cluster/control/"
+    )]
+    CannotFreeze { site: String },
 }
 
 impl Plan {
@@ -214,6 +220,13 @@ impl Members<'_> {
                 Strike::Kill(nodes.into_iter().cloned().collect())
             }
             Scenario::SiteDown { site } => Strike::Kill(cluster.nodes_at(site)?),
+            Scenario::SiteSilent { site } => {
+                let nodes = cluster.nodes_at(site)?;
+                if !cluster.can_freeze(&nodes) {
+                    return Err(PlanError::CannotFreeze { site: site.clone() });
+                }
+                Strike::Freeze(nodes)
+            }
             Scenario::Partition { site } => Strike::Cut(cluster.nodes_at(site)?),
             Scenario::ProvinceCutOff { site: Some(site) } => Strike::Cut(cluster.nodes_at(site)?),
             Scenario::ProvinceCutOff { site: None } => {
@@ -283,7 +296,7 @@ impl Members<'_> {
     fn judge(&self, scenario: &Scenario, strike: Strike, goal: SurvivalGoal) -> Plan {
         // The voters that are away at one moment.
         let lost: Vec<&&v1::MemberStatus> = match &strike {
-            Strike::Kill(nodes) | Strike::Cut(nodes) => {
+            Strike::Kill(nodes) | Strike::Freeze(nodes) | Strike::Cut(nodes) => {
                 let lost = |voter: &&&v1::MemberStatus| nodes.contains(&voter.node);
                 self.voters.iter().filter(lost).collect()
             }
@@ -301,7 +314,9 @@ impl Members<'_> {
             SurvivalGoal::Site => sites.len() <= 1,
         };
         let site = match scenario {
-            Scenario::SiteDown { site } | Scenario::Partition { site } => Some(site.clone()),
+            Scenario::SiteDown { site }
+            | Scenario::SiteSilent { site }
+            | Scenario::Partition { site } => Some(site.clone()),
             Scenario::ProvinceCutOff { site } => site.clone(),
             _ => None,
         };

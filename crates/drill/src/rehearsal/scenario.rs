@@ -7,6 +7,8 @@ pub enum Scenario {
     NodeDown { nodes: Vec<String> },
     /// All nodes of a site do.
     SiteDown { site: String },
+    /// All nodes of a site stop answering, and none of their connections is closed.
+    SiteSilent { site: String },
     /// A site runs on, and its nodes and all others hear nothing of each other.
     Partition { site: String },
     /// The same of a province. `None`: the first one whose nodes only learn.
@@ -29,6 +31,7 @@ impl Scenario {
         match self {
             Scenario::NodeDown { .. } => Kind::NodeDown,
             Scenario::SiteDown { .. } => Kind::SiteDown,
+            Scenario::SiteSilent { .. } => Kind::SiteSilent,
             Scenario::Partition { .. } => Kind::Partition,
             Scenario::ProvinceCutOff { .. } => Kind::ProvinceCutOff,
             Scenario::LeaderTransfer { .. } => Kind::LeaderTransfer,
@@ -45,6 +48,7 @@ impl Scenario {
 pub enum Kind {
     NodeDown,
     SiteDown,
+    SiteSilent,
     Partition,
     ProvinceCutOff,
     LeaderTransfer,
@@ -56,7 +60,7 @@ pub enum Kind {
 
 impl Kind {
     /// All of them, from planned work to the worst.
-    pub const ALL: [Kind; 9] = [
+    pub const ALL: [Kind; 10] = [
         Kind::LeaderTransfer,
         Kind::RollingRestart,
         Kind::SlowDisk,
@@ -64,6 +68,7 @@ impl Kind {
         Kind::DiskFull,
         Kind::NodeDown,
         Kind::SiteDown,
+        Kind::SiteSilent,
         Kind::ProvinceCutOff,
         Kind::Partition,
     ];
@@ -73,6 +78,7 @@ impl Kind {
         match self {
             Kind::NodeDown => "node-down",
             Kind::SiteDown => "site-down",
+            Kind::SiteSilent => "site-silent",
             Kind::Partition => "partition",
             Kind::ProvinceCutOff => "province-cut-off",
             Kind::LeaderTransfer => "leader-transfer",
@@ -89,7 +95,7 @@ impl Kind {
             Kind::NodeDown | Kind::DiskFull => &["BanyanNodeDown"],
             Kind::SlowDisk => &["BanyanDiskSlow"],
             Kind::DiskStall => &["BanyanApplyBehind", "BanyanStateNotFlushed"],
-            Kind::SiteDown => &["BanyanSiteDown"],
+            Kind::SiteDown | Kind::SiteSilent => &["BanyanSiteDown"],
             Kind::Partition => &["BanyanCutOff", "BanyanLeaderAlone"],
             Kind::ProvinceCutOff => &["BanyanCutOff"],
             Kind::LeaderTransfer => &["BanyanLeadershipMoved"],
@@ -102,6 +108,7 @@ impl Kind {
         match self {
             Kind::NodeDown => "power loss on one or more nodes",
             Kind::SiteDown => "outage of a whole site, including the leader",
+            Kind::SiteSilent => "power cut that silences the leader's site",
             Kind::Partition => "network partition that isolates the leader's site",
             Kind::ProvinceCutOff => "network partition that isolates a province",
             Kind::LeaderTransfer => "leader transfer to another voter",

@@ -183,7 +183,10 @@ impl Drill {
             scenario: plan.scenario.clone(),
             site: plan.site.clone(),
             nodes: match &plan.strike {
-                Strike::Kill(nodes) | Strike::Cut(nodes) | Strike::Restart(nodes) => nodes.clone(),
+                Strike::Kill(nodes)
+                | Strike::Freeze(nodes)
+                | Strike::Cut(nodes)
+                | Strike::Restart(nodes) => nodes.clone(),
                 Strike::Lead(node)
                 | Strike::Slow(node)
                 | Strike::Stall(node)
@@ -225,6 +228,7 @@ impl Drill {
             (_, "partition" | "province-cut-off") => {
                 row("cut off from the others", format!("{nodes}{leader}"))
             }
+            (Some(site), "site-silent") => row("site frozen", format!("{site}{leader}")),
             (Some(site), _) => row("site killed", format!("{site}{leader}")),
             (None, "leader-transfer") => row("leadership moved to", nodes),
             (None, "rolling-restart") => row("restarted in turn", nodes),

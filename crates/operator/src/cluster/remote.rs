@@ -15,7 +15,7 @@ use std::process::{Command, Output, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use banyan_topology::{Node, SiteCommands, Topology};
+use banyan_topology::{Node, SiteCommand, SiteCommands, Topology};
 use nix::sys::signal::Signal;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
@@ -33,6 +33,7 @@ enum Verb {
     Start,
     Stop,
     Kill,
+    Freeze,
     Runs,
 }
 
@@ -95,11 +96,24 @@ impl RemoteProcess {
         done.map(drop).map_err(io::Error::other)
     }
 
-    /// Ends it; `false` where it did not run. There are commands for SIGTERM and SIGKILL alone.
+    /// Whether there is a command that freezes it. A script from before 0.5 has none.
+    fn can_freeze(&self) -> bool {
+        let Some(commands) = &self.commands else {
+            return true;
+        };
+        if commands.freeze != Some(SiteCommand::of_control_script("freeze")) {
+            return commands.freeze.is_some();
+        }
+        let asked = self.execute(&SiteCommand::of_control_script("can-freeze"));
+        asked.is_ok_and(|it| it.status.success())
+    }
+
+    /// Ends or freezes it; `false` where it did not run. Other signals have no command.
     pub(super) fn signal(&self, signal: Signal) -> io::Result<bool> {
         let verb = match signal {
             Signal::SIGTERM => Verb::Stop,
             Signal::SIGKILL => Verb::Kill,
+            Signal::SIGSTOP => Verb::Freeze,
             _ => return Err(io::Error::from(io::ErrorKind::Unsupported)),
         };
         match self.run(verb) {
@@ -115,44 +129,51 @@ impl RemoteProcess {
         if output.status.success() {
             return Ok(());
         }
-        let program = self.command(verb).map_or("ssh".into(), |it| it.0);
+        let command = self.command(verb);
+        let program = command.map_or("ssh".into(), |it| it.for_node(&self.node).0);
         let said = String::from_utf8_lossy(&output.stderr);
         let text = format!("{program} ended with {}: {}", output.status, said.trim());
         Err(io::Error::other(text))
     }
 
-    fn command(&self, verb: Verb) -> Option<(String, Vec<String>)> {
+    fn command(&self, verb: Verb) -> Option<&SiteCommand> {
         let commands = self.commands.as_ref()?;
-        let command = match verb {
-            Verb::Start => &commands.start,
-            Verb::Stop => &commands.stop,
-            Verb::Kill => &commands.kill,
-            Verb::Runs => &commands.runs,
-        };
-        Some(command.for_node(&self.node))
+        match verb {
+            Verb::Start => Some(&commands.start),
+            Verb::Stop => Some(&commands.stop),
+            Verb::Kill => Some(&commands.kill),
+            Verb::Freeze => commands.freeze.as_ref(),
+            Verb::Runs => Some(&commands.runs),
+        }
     }
 
     /// The command line that an operator can use to start the node.
     pub(super) fn start_command(&self) -> String {
         let (host, name) = (self.node.host(), self.node.name());
-        match self.command(Verb::Start) {
+        match self.command(Verb::Start).map(|it| it.for_node(&self.node)) {
             Some((program, arguments)) => format!("{program} {}", arguments.join(" ")),
             None => format!("ssh {host} sudo systemctl start banyand@{name}"),
         }
     }
 
-    /// What the command brought forth. A line that hangs must not hold up the nodes behind others: `timeout` (coreutils) ends it.
     fn output(&self, verb: Verb) -> io::Result<Output> {
-        let Some((program, arguments)) = self.command(verb) else {
+        if self.commands.is_none() {
             let function = match verb {
                 Verb::Start => "start_node",
                 Verb::Stop => "stop_node",
                 Verb::Kill => "kill_node",
+                Verb::Freeze => "freeze_node",
                 Verb::Runs => "runs",
             };
             let call = [function, self.node.name()];
             return blocking(|| host::output(self.node.host(), &call, None, COMMAND_LIMIT));
-        };
+        }
+        self.execute(self.command(verb).ok_or(io::ErrorKind::Unsupported)?)
+    }
+
+    /// Runs a site's command under `timeout` (coreutils), so that a hung line delays no other node.
+    fn execute(&self, command: &SiteCommand) -> io::Result<Output> {
+        let (program, arguments) = command.for_node(&self.node);
         blocking(|| {
             Command::new("timeout")
                 .args([
@@ -217,6 +238,12 @@ impl LocalCluster {
     /// Whether the nodes run on other machines.
     pub fn is_remote(&self) -> bool {
         self.banyand.as_os_str().is_empty()
+    }
+
+    /// Whether [`LocalCluster::send_freeze`] has a way to freeze all of these nodes.
+    pub fn can_freeze(&self, nodes: &[String]) -> bool {
+        let mut remote = nodes.iter().filter_map(|it| self.remote_process(it));
+        remote.all(RemoteProcess::can_freeze)
     }
 
     /// This directory's copy of a file that the nodes have at `path`.

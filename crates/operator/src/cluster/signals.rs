@@ -96,11 +96,23 @@ impl LocalCluster {
     /// # Errors
     /// As [`LocalCluster::kill`], which is to be called afterwards to reap.
     pub fn send_kill(&self, nodes: &[String]) -> Result<Vec<String>, ClusterError> {
+        self.send_to_all(nodes, Signal::SIGKILL)
+    }
+
+    /// Freezes the named nodes with SIGSTOP, and returns those that did not run.
+    ///
+    /// # Errors
+    /// [`ClusterError::NoNode`], [`ClusterError::Signal`].
+    pub fn send_freeze(&self, nodes: &[String]) -> Result<Vec<String>, ClusterError> {
+        self.send_to_all(nodes, Signal::SIGSTOP)
+    }
+
+    fn send_to_all(&self, nodes: &[String], signal: Signal) -> Result<Vec<String>, ClusterError> {
         // All at one moment, also where it takes a command to another machine.
         let send = |name: &String| {
             let name = name.clone();
             move || -> Result<(bool, String), ClusterError> {
-                Ok((self.signal(&name, Signal::SIGKILL)?, name))
+                Ok((self.signal(&name, signal)?, name))
             }
         };
         blocking(|| {

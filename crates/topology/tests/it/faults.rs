@@ -111,6 +111,23 @@ fn a_site_says_how_its_nodes_are_started_and_ended() {
 }
 
 #[test]
+fn a_site_may_say_how_its_nodes_are_frozen() {
+    let place = "address = \"127.0.3.1\"\n";
+    let freeze = |commands: &str| {
+        let topology = Topology::parse(&edited(&[(place, commands)])).unwrap();
+        let again = Topology::parse(&topology.topology.to_toml()).unwrap();
+        let site = again.topology.site("c").unwrap();
+        site.commands().unwrap().freeze.is_some()
+    };
+    assert!(!freeze(COMMANDS));
+    assert!(freeze(&format!(
+        "{COMMANDS}freeze = [\"stop\", \"{{node}}\"]\n"
+    )));
+    let without_node = format!("{COMMANDS}freeze = [\"stop\"]\n");
+    assert_eq!(faults(&[(place, &without_node)]).len(), 1);
+}
+
+#[test]
 fn every_fault_is_reported_not_only_the_first() {
     let found = faults(&[
         ("name = \"trial\"", "name = \"Trial!\""),

@@ -78,6 +78,13 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
         // The leader's machine, and the site of the centre: the losses that hurt most.
         let scenario = match kind {
             Kind::SiteDown => Scenario::SiteDown { site: site.clone() },
+            Kind::SiteSilent if !cluster.can_freeze(&centre) => {
+                note(&format!(
+                    "site-silent is skipped: {site} has no `freeze` command"
+                ));
+                continue;
+            }
+            Kind::SiteSilent => Scenario::SiteSilent { site: site.clone() },
             Kind::NodeDown => Scenario::NodeDown {
                 nodes: centre.iter().take(1).cloned().collect(),
             },

@@ -227,6 +227,11 @@ fn words(planned: &Planned, losses: &[Loss]) -> String {
             nodes.join(", "),
             planned.down_seconds.unwrap_or_default()
         ),
+        Strike::Freeze(nodes) => format!(
+            "freeze {} simultaneously, then kill and restart them after {} s",
+            nodes.join(", "),
+            planned.down_seconds.unwrap_or_default()
+        ),
         Strike::Cut(nodes) => format!(
             "cut {} off from all other nodes for {} s",
             nodes.join(", "),
