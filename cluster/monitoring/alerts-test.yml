@@ -107,6 +107,20 @@ tests:
           - { labels: 'ALERTS{alertname="BanyanNotReady",alertstate="firing",severity="warning",node="p",condition="disk_full",blocks="readiness"}', value: 1 }
           - { labels: 'ALERTS{alertname="BanyanSurvivalAtRisk",alertstate="firing",severity="critical",lost="c",service="writes",certainty="certain",promised="true"}', value: 1 }
 
+  - name: a drill has failed, and one of two is overdue
+    interval: 15s
+    input_series:
+      - { series: 'banyan_health_condition{node="c",condition="drill_failed",blocks="nothing"}', values: "1x12" }
+      - { series: 'banyan_health_condition{node="c",condition="drill_overdue",blocks="nothing"}', values: "1x12" }
+      - { series: 'banyan_drill_due_timestamp_seconds{node="c",scenario="site-down"}', values: "10x12" }
+      - { series: 'banyan_drill_due_timestamp_seconds{node="c",scenario="node-down"}', values: "9000x12" }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 2m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="BanyanDrillFailed",alertstate="firing",severity="warning"}', value: 1 }
+          - { labels: 'ALERTS{alertname="BanyanDrillOverdue",alertstate="firing",severity="warning",scenario="site-down"}', value: 1 }
+
   - name: an election, and some minutes later a roll-out
     interval: 15s
     input_series:

@@ -87,7 +87,7 @@ groups:
           runbook: docs/operate/jobs.md
 
       - alert: BanyanDegraded
-        expr: banyan:health_condition:active{blocks="nothing",condition!~"certificate_expiring|clock_wrong|outbox_delayed|job_failing"}
+        expr: banyan:health_condition:active{blocks="nothing",condition!~"certificate_expiring|clock_wrong|outbox_delayed|job_failing|drill_failed|drill_overdue"}
         for: 1m
         labels: { severity: '{{ or $labels.severity "warning" }}' }
         annotations:
@@ -101,6 +101,23 @@ groups:
         annotations:
           summary: "losing {{ $labels.lost }} would stop {{ $labels.service }} ({{ $labels.certainty }}); `banyan cluster check` names the cause"
           runbook: docs/operate/health.md
+
+      # Only the leader reports these, so the rules ignore which node that is.
+      - alert: BanyanDrillFailed
+        expr: max(banyan_health_condition{condition="drill_failed"}) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "a drill failed or did not finish; `banyan drill status` names it"
+          runbook: docs/operate/drills.md
+
+      - alert: BanyanDrillOverdue
+        expr: max by (scenario) (banyan_drill_due_timestamp_seconds) < time()
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the drill {{ $labels.scenario }} is overdue"
+          runbook: docs/operate/drills.md
 
       - alert: BanyanDiskFilling
         expr: banyan_disk_available_bytes < 2 * banyan_disk_reserve_bytes

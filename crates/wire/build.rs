@@ -30,6 +30,8 @@ const FILES: &[&str] = &[
     "banyan/v1/jobs.proto",
     "banyan/v1/keys.proto",
     "banyan/v1/revocation.proto",
+    "banyan/v1/drill.proto",
+    "banyan/v1/outbox_file.proto",
     "banyan/v1/access.proto",
     "banyan/v1/feed.proto",
     "banyan/internal/v1/feed.proto",
@@ -63,6 +65,9 @@ const WITH_DEBUG: &[&str] = &[
     "v1.AsOf",
     "v1.ChangeMembersRequest",
     "v1.ChangeVoters",
+    "v1.DrillLock",
+    "v1.DrillPause",
+    "v1.DrillSchedule",
     "v1.Evidence",
     "v1.Forecast",
     "v1.HealthCondition",
@@ -86,6 +91,8 @@ const WITH_DEBUG: &[&str] = &[
     "v1.UpgradeProgress",
     "internal.v1.Ballot",
     "internal.v1.ClusterFacts",
+    "internal.v1.DrillLedger",
+    "internal.v1.DrillStep",
     "internal.v1.LogPosition",
     "internal.v1.MemberSite",
 ];
@@ -103,6 +110,7 @@ const WITH_CLIENT: &[&str] = &[
     "Cards",
     "ClusterAdmin",
     "ClusterBackup",
+    "ClusterDrills",
     "ClusterJobs",
     "ClusterOverview",
     "Confirmations",
@@ -227,7 +235,18 @@ fn main() -> Result<(), Box<dyn Error>> {
         .type_attribute(".banyan.internal.v1.MemberSite", SERDE)
         // Levels 1 to 4 store the facts without this field.
         .field_attribute(".banyan.internal.v1.ClusterFacts.revoked", r#"#[serde(skip_serializing_if = "Option::is_none")]"#)
+        .field_attribute(".banyan.internal.v1.ClusterFacts.drills", r#"#[serde(skip_serializing_if = "Option::is_none")]"#)
+        .field_attribute(".banyan.internal.v1.ClusterFacts.drill_step", "#[serde(skip)]")
+        .boxed(".banyan.internal.v1.ClusterFacts.drills")
+        .boxed(".banyan.internal.v1.ClusterFacts.drill_step")
+        .boxed(".banyan.v1.GetOverviewResponse.programme")
+        .type_attribute(".banyan.internal.v1.DrillLedger", SERDE)
+        .type_attribute(".banyan.v1.DrillLock", SERDE)
+        .type_attribute(".banyan.v1.DrillPause", SERDE)
+        .type_attribute(".banyan.v1.DrillRecord", SERDE)
+        .type_attribute(".banyan.v1.DrillResult", SERDE)
         .type_attribute(".banyan.v1.Revocations", SERDE)
+        .type_attribute(".banyan.v1.OutboxStatus", SERDE)
         .type_attribute(".banyan.v1.RevokedCertificate", SERDE)
         .type_attribute(".banyan.v1.RevokedDocumentKey", SERDE)
         .boxed(".banyan.internal.v1.FeedUpdate.succession")

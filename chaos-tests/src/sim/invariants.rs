@@ -74,6 +74,12 @@ pub enum Invariant {
         props(source = "docs/internals/consensus.md#openraft")
     )]
     OneIncarnationPerRecovery,
+    /// No two workstations believe at one moment that they hold the drill lock.
+    #[strum(
+        serialize = "one drill at a time",
+        props(source = "docs/operate/drills.md")
+    )]
+    OneDrillAtATime,
     /// No number belongs to two persons, not even one that was cancelled.
     #[strum(
         serialize = "one person per number",

@@ -19,10 +19,11 @@ use super::{
 const PAUSE_MAX: Duration = Duration::from_secs(3);
 
 pub(super) async fn run(nation: &Nation, mut rng: ChaCha8Rng, until: Duration) {
+    let workstations = super::facts::drill_lock::Workstations::default();
     while now() + PAUSE_MAX < until {
         Simulated::sleep(PAUSE_MAX.mul_f64(rng.random())).await;
         super::anchors::propose(nation, &mut rng);
-        super::facts::propose(nation, &mut rng);
+        super::facts::propose(nation, &mut rng, &workstations);
         super::feed::propose(nation, &mut rng);
         let Some((leader, registry)) = nation.leader() else {
             continue;

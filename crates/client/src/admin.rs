@@ -242,6 +242,47 @@ impl Client {
         }
     }
 
+    /// Takes, renews or releases the drill lock. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`]. Safe to retry.
+    pub async fn hold_drill_lock(
+        &self,
+        endpoint: &str,
+        request: &v1::HoldDrillLockRequest,
+    ) -> Result<Read<v1::HoldDrillLockResponse>, CallError> {
+        change(self.to_the_leader(endpoint)?, request).await
+    }
+
+    /// Returns the page of one node's open outbox items that follows `after`, signed and encrypted.
+    ///
+    /// # Errors
+    /// [`CallError`]. Safe to retry.
+    pub async fn export_outbox(
+        &self,
+        endpoint: &str,
+        after: u64,
+    ) -> Result<Read<v1::ExportOutboxResponse>, CallError> {
+        read(self.at(endpoint)?, &v1::ExportOutboxRequest { after }).await
+    }
+
+    /// Decides one page of an exported outbox. Follows leader hints.
+    ///
+    /// # Errors
+    /// [`CallError`]. Safe to retry.
+    pub async fn import_outbox(
+        &self,
+        endpoint: &str,
+        request: &v1::ImportOutboxRequest,
+    ) -> Result<Read<v1::ImportOutboxResponse>, CallError> {
+        let journey = self.to_the_leader(endpoint)?;
+        if request.dry_run {
+            read(journey, request).await
+        } else {
+            change(journey, request).await
+        }
+    }
+
     /// Asks one node whether it enforces these revocations.
     ///
     /// # Errors

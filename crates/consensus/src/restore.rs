@@ -137,6 +137,10 @@ pub async fn begin(
     past.facts.members.retain(|it| !is_reused(it.node_id));
     facts::merge(&mut past.facts, known);
     past.facts.repository = None;
+    // A drill that ran when the backup was taken does not run on the restored cluster.
+    if let Some(drills) = &mut past.facts.drills {
+        drills.lock = None;
+    }
     past.retired
         .retain(|id| !members.contains_key(&NodeId(*id)));
     let last = state.applied().map(|it| it.position).unwrap_or_default();

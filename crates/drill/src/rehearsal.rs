@@ -94,7 +94,9 @@ pub struct Outcome {
     pub longest_client_gap: Duration,
     /// For how long linearizable reads were not answered promptly at one of the nodes that were there, at worst.
     pub linearizable_reads_paused: Duration,
-    /// The same of local reads.
+    /// The longest wait for any answer to them, prompt or not. `None`: no such node was asked.
+    pub linearizable_read_wait: Option<Duration>,
+    /// The pause of local reads.
     pub local_reads_paused: Duration,
     /// Linearizable reads that did not find a person whose registration had been acknowledged before.
     pub reads_too_old: u64,
@@ -282,6 +284,12 @@ pub async fn run(
         longest_pause,
         longest_client_gap: history::longest_gap(&writes, options.clients, Duration::ZERO, until),
         linearizable_reads_paused: seen.longest_pause(
+            Level::Linearizable,
+            &struck.away,
+            struck.from,
+            until,
+        ),
+        linearizable_read_wait: seen.longest_wait(
             Level::Linearizable,
             &struck.away,
             struck.from,

@@ -17,6 +17,8 @@ mod rollout;
 mod selection;
 mod settings;
 mod source;
+mod timer;
+mod window;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -36,6 +38,8 @@ use self::rollout::Rollout;
 use self::settings::Settings;
 pub use self::settings::TOPOLOGY;
 use self::source::Source;
+pub use self::timer::Timer;
+pub use self::window::Window;
 use crate::cluster::lock::{Custody, CustodyError};
 use crate::cluster::{Layout, access};
 

@@ -15,8 +15,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banyan_wire::identity::{Identity, Subject};
+use banyan_wire::v1::{DrillRecord, DrillResult};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use rcgen::{KeyPair, SigningKey as _};
 use rustls_pki_types::{CertificateDer, UnixTime};
+use sha2::{Digest as _, Sha256};
 use time::OffsetDateTime;
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 
@@ -61,17 +65,32 @@ pub fn sign(
     certificate: &Path,
     key: &Path,
 ) -> Result<(), EvidenceError> {
-    let refused = |source| EvidenceError::Key {
-        path: key.to_owned(),
-        source,
-    };
-    let pem = String::from_utf8_lossy(&read(key)?).into_owned();
-    let signer = KeyPair::from_pem(&pem).map_err(refused)?;
     for file in files {
-        let signature = signer.sign(&read(&folder.join(file))?).map_err(refused)?;
+        let signature = signature(&read(&folder.join(file))?, key)?;
         write(&folder.join(format!("{file}.sig")), &signature)?;
     }
     write(&folder.join(SIGNER), &read(certificate)?)
+}
+
+/// Signs a message with the key in a file.
+///
+/// # Errors
+/// [`EvidenceError::File`], [`EvidenceError::Key`].
+pub fn signature(message: &[u8], key: &Path) -> Result<Vec<u8>, EvidenceError> {
+    let signer = KeyPair::from_pem(&String::from_utf8_lossy(&read(key)?));
+    let signed = signer.and_then(|it| it.sign(message));
+    signed.map_err(|source| EvidenceError::Key {
+        path: key.to_owned(),
+        source,
+    })
+}
+
+/// A file's SHA-256 in hexadecimal.
+///
+/// # Errors
+/// [`EvidenceError::File`].
+pub fn sha256(file: &Path) -> Result<String, EvidenceError> {
+    Ok(hex::encode(Sha256::digest(read(file)?)))
 }
 
 /// Checks that an operator of this authority signed these files as they are now. Returns the operator's name, for instance `operator@central`.
@@ -87,19 +106,75 @@ pub fn verify(
     at: OffsetDateTime,
 ) -> Result<String, EvidenceError> {
     let path = folder.join(SIGNER);
+    let chain = certificates(&path)?;
+    let (leaf, operator) = operator_of(&chain, path, authority, at.unix_timestamp())?;
+    for file in files {
+        let path = folder.join(file);
+        let signature = read(&folder.join(format!("{file}.sig")))?;
+        if !has_signed(&leaf, &read(&path)?, &signature) {
+            return Err(EvidenceError::Changed { path });
+        }
+    }
+    Ok(operator)
+}
+
+/// Checks that the record's operator signed its statement for this cluster, and that the record
+/// says what the statement does.
+///
+/// # Errors
+/// [`EvidenceError`]: what speaks against it.
+pub fn verify_record(
+    record: &DrillRecord,
+    cluster: &str,
+    authority: &Path,
+) -> Result<(), EvidenceError> {
+    let decode = |text: &String| BASE64_STANDARD.decode(text).unwrap_or_default();
+    let chain = Vec::from_iter(record.certificates.iter().map(|it| decode(it).into()));
+    let name = "the signer's certificate".into();
+    let (leaf, operator) = operator_of(&chain, name, authority, record.ended_ms / 1000)?;
+    let agrees = DrillResult::parse(&record.statement).is_some_and(|it| {
+        it.cluster == cluster && it.scenario == record.scenario && it.outcome() == record.outcome()
+    });
+    let is_signed = has_signed(
+        &leaf,
+        record.statement.as_bytes(),
+        &decode(&record.signature),
+    );
+    match is_signed && agrees && operator == record.operator {
+        true => Ok(()),
+        false => Err(EvidenceError::Changed {
+            path: "the result".into(),
+        }),
+    }
+}
+
+fn has_signed(leaf: &EndEntityCert<'_>, message: &[u8], signature: &[u8]) -> bool {
+    let mut algorithms = webpki::ALL_VERIFICATION_ALGS.iter();
+    algorithms.any(|it| leaf.verify_signature(*it, message, signature).is_ok())
+}
+
+/// The first certificate of a chain and its operator's name, if it was valid at `seconds`.
+fn operator_of<'a>(
+    chain: &'a [CertificateDer<'a>],
+    path: PathBuf,
+    authority: &Path,
+    seconds: i64,
+) -> Result<(EndEntityCert<'a>, String), EvidenceError> {
+    let Some((first, intermediates)) = chain.split_first() else {
+        return Err(EvidenceError::Pem { path });
+    };
     let signer = |source| EvidenceError::Signer {
         path: path.clone(),
         source,
     };
     let roots = certificates(authority)?;
     let anchors: Result<Vec<_>, _> = roots.iter().map(anchor_from_trusted_cert).collect();
-    let chain = certificates(&path)?;
-    let leaf = EndEntityCert::try_from(&chain[0]).map_err(signer)?;
-    let since_epoch = Duration::from_secs(u64::try_from(at.unix_timestamp()).unwrap_or(0));
+    let leaf = EndEntityCert::try_from(first).map_err(signer)?;
+    let since_epoch = Duration::from_secs(u64::try_from(seconds).unwrap_or(0));
     leaf.verify_for_usage(
         webpki::ALL_VERIFICATION_ALGS,
         &anchors.map_err(signer)?,
-        &chain[1..],
+        intermediates,
         UnixTime::since_unix_epoch(since_epoch),
         KeyUsage::client_auth(),
         None,
@@ -113,14 +188,7 @@ pub fn verify(
     else {
         return Err(EvidenceError::NotOperator { path });
     };
-    for file in files {
-        let path = folder.join(file);
-        let signature = read(&folder.join(format!("{file}.sig")))?;
-        let algorithm = webpki::ring::ECDSA_P256_SHA256;
-        leaf.verify_signature(algorithm, &read(&path)?, &signature)
-            .map_err(|_| EvidenceError::Changed { path })?;
-    }
-    Ok(principal.as_str().to_owned())
+    Ok((leaf, principal.as_str().to_owned()))
 }
 
 /// Returns at least one certificate.
@@ -185,6 +253,37 @@ mod tests {
             let authority = self.folder.path().join("pki").join(authority);
             verify(self.folder.path(), &FILES, &authority, at)
         }
+    }
+
+    #[test]
+    fn a_record_is_evidence_only_if_it_says_what_was_signed() {
+        let filed = Filed::new();
+        let pki = filed.folder.path().join("pki");
+        let statement = r#"{"cluster":"c","scenario":"site-down","passed":false}"#;
+        let signed = signature(
+            statement.as_bytes(),
+            &pki.join("clients/operator@central.key"),
+        );
+        let chain = certificates(&pki.join("clients/operator@central.pem")).unwrap();
+        let record = DrillRecord {
+            scenario: "site-down".into(),
+            outcome: banyan_wire::v1::DrillOutcome::Failed.into(),
+            operator: "operator@central".into(),
+            ended_ms: OffsetDateTime::now_utc().unix_timestamp() * 1000,
+            statement: statement.into(),
+            signature: BASE64_STANDARD.encode(signed.unwrap()),
+            certificates: chain.iter().map(|it| BASE64_STANDARD.encode(it)).collect(),
+            ..Default::default()
+        };
+        let authority = pki.join("operator-ca.pem");
+        verify_record(&record, "c", &authority).unwrap();
+        verify_record(&record, "other", &authority).unwrap_err();
+        verify_record(&record, "c", &pki.join("client-ca.pem")).unwrap_err();
+        let mut prettier = record;
+        prettier.set_outcome(banyan_wire::v1::DrillOutcome::Passed);
+        verify_record(&prettier, "c", &authority).unwrap_err();
+        prettier.statement = statement.replace("false", "true");
+        verify_record(&prettier, "c", &authority).unwrap_err();
     }
 
     #[test]

@@ -9,6 +9,7 @@ use crate::commands;
 use crate::error::Fault;
 use crate::model::{Node, NodeId, NodeRole, Ports, Site, SiteRole, Timing, Topology};
 use crate::name::{HOST_RULE, PROVINCE_RULE, SLUG_RULE, is_host, is_province, is_slug};
+use crate::objectives;
 use crate::raw::{RawNode, RawPorts, RawSite, RawTiming, RawTopology, Value};
 use crate::survival::SurvivalGoal;
 
@@ -22,7 +23,10 @@ const HEARTBEAT_MS_MIN: u64 = 10;
 const ELECTION_MS_MAX: u64 = 60_000;
 
 /// Turns the raw file into a topology, or into every fault that it has.
-pub(crate) fn check(raw: RawTopology) -> Result<Topology, Vec<Fault>> {
+pub(crate) fn check(
+    raw: RawTopology,
+    unknown_keys: &mut Vec<String>,
+) -> Result<Topology, Vec<Fault>> {
     let mut faults = Faults::default();
     let cluster = faults.slug("cluster.name", raw.cluster.name);
     let survival_goal = faults.spelled(
@@ -35,6 +39,7 @@ pub(crate) fn check(raw: RawTopology) -> Result<Topology, Vec<Fault>> {
         .optional("cluster.preferred_sites", raw.cluster.preferred_sites)
         .unwrap_or_default();
     let timing = timing(raw.timing, &mut faults);
+    let objectives = objectives::check(raw.objectives, &mut faults, unknown_keys);
     let ports = base_ports(raw.ports, &mut faults);
     let sites: Vec<Option<Site>> = raw
         .sites
@@ -61,6 +66,7 @@ pub(crate) fn check(raw: RawTopology) -> Result<Topology, Vec<Fault>> {
         survival_goal,
         preferred_sites,
         timing,
+        objectives,
         sites,
         nodes,
     };

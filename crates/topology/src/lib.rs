@@ -10,6 +10,7 @@ mod commands;
 mod error;
 mod model;
 pub mod name;
+pub mod objectives;
 mod raw;
 mod render;
 pub mod survival;

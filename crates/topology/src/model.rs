@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::commands::SiteCommands;
 use crate::error::TopologyError;
 use crate::survival::{self, Survival, SurvivalGoal, VoterState};
-use crate::{check, raw, render};
+use crate::{check, objectives, raw, render};
 
 /// The number of a node in its cluster: from 1, never given to another node, also after the node is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -240,6 +240,7 @@ pub struct Topology {
     pub(crate) survival_goal: SurvivalGoal,
     pub(crate) preferred_sites: Vec<String>,
     pub(crate) timing: Timing,
+    pub(crate) objectives: objectives::Stated,
     pub(crate) sites: Vec<Site>,
     pub(crate) nodes: Vec<Node>,
 }
@@ -259,8 +260,8 @@ impl Topology {
     /// # Errors
     /// [`TopologyError::Syntax`] when the text is not TOML, [`TopologyError::Faults`] with every broken rule.
     pub fn parse(text: &str) -> Result<Parsed, TopologyError> {
-        let (raw, unknown_keys) = raw::read(text).map_err(TopologyError::Syntax)?;
-        match check::check(raw) {
+        let (raw, mut unknown_keys) = raw::read(text).map_err(TopologyError::Syntax)?;
+        match check::check(raw, &mut unknown_keys) {
             Ok(topology) => Ok(Parsed {
                 topology,
                 unknown_keys,
@@ -295,7 +296,7 @@ impl Topology {
         self
     }
 
-    /// The same cluster without the keys that only a workstation uses. Every release reads it.
+    /// The same cluster without the keys that only a workstation uses.
     #[must_use]
     pub fn for_nodes(&self) -> Self {
         let mut plain = self.clone().without_commands();
@@ -344,7 +345,13 @@ impl Topology {
 
     /// The topology as a file that [`Topology::parse`] reads back to the same value; every port is written out.
     pub fn to_toml(&self) -> String {
-        render::render(self)
+        render::render(self, "objectives")
+    }
+
+    /// The file that `banyan deploy` gives to nodes. Release 0.4 refuses unknown keys in
+    /// `config check` but skips `[deploy]`, so the objectives are written there.
+    pub fn node_file(&self) -> String {
+        render::render(&self.for_nodes(), "deploy.objectives")
     }
 
     /// Name of the cluster: part of every certificate and of every data directory.

@@ -38,9 +38,9 @@ pub(crate) struct RawTopology {
     pub(crate) ports: RawPorts,
     pub(crate) sites: Vec<RawSite>,
     pub(crate) nodes: Vec<RawNode>,
-    /// Only `banyan deploy` reads this section.
-    #[serde(rename = "deploy")]
-    _deploy: toml::Table,
+    pub(crate) objectives: toml::Table,
+    /// Only `banyan deploy` reads this section, except for the objectives in a node's copy.
+    deploy: toml::Table,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -109,7 +109,13 @@ pub(crate) struct RawNode {
 pub(crate) fn read(text: &str) -> Result<(RawTopology, Vec<String>), String> {
     let document = toml::Deserializer::parse(text).map_err(|error| error.to_string())?;
     let mut unknown_keys = Vec::new();
-    let raw = serde_ignored::deserialize(document, |path| unknown_keys.push(path.to_string()))
-        .map_err(|error: toml::de::Error| error.to_string())?;
+    let mut raw: RawTopology =
+        serde_ignored::deserialize(document, |path| unknown_keys.push(path.to_string()))
+            .map_err(|error: toml::de::Error| error.to_string())?;
+    if let Some(toml::Value::Table(objectives)) = raw.deploy.remove("objectives")
+        && raw.objectives.is_empty()
+    {
+        raw.objectives = objectives;
+    }
     Ok((raw, unknown_keys))
 }

@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use crate::model::Topology;
 
 /// Renders a file that parses to the same value. Strings are quoted as TOML basic strings.
-pub(crate) fn render(topology: &Topology) -> String {
+pub(crate) fn render(topology: &Topology, objectives_section: &str) -> String {
     let mut out = String::new();
-    write_all(topology, &mut out).expect("writing to a string cannot fail");
+    write_all(topology, objectives_section, &mut out).expect("writing to a string cannot fail");
     out
 }
 
-fn write_all(topology: &Topology, out: &mut String) -> std::fmt::Result {
+fn write_all(topology: &Topology, objectives_section: &str, out: &mut String) -> std::fmt::Result {
     writeln!(out, "[cluster]")?;
     writeln!(out, "name = {}", quoted(&topology.cluster))?;
     writeln!(
@@ -32,6 +32,12 @@ fn write_all(topology: &Topology, out: &mut String) -> std::fmt::Result {
     writeln!(out, "heartbeat_ms = {}", timing.heartbeat.as_millis())?;
     writeln!(out, "election_min_ms = {}", timing.election_min.as_millis())?;
     writeln!(out, "election_max_ms = {}", timing.election_max.as_millis())?;
+    if !topology.objectives.is_empty() {
+        writeln!(out, "\n[{objectives_section}]")?;
+    }
+    for (key, value) in &topology.objectives {
+        writeln!(out, "{key} = {value}")?;
+    }
     for site in &topology.sites {
         writeln!(out, "\n[[sites]]")?;
         writeln!(out, "name = {}", quoted(&site.name))?;

@@ -118,6 +118,10 @@ macro_rules! health_conditions {
                 "a node cannot sign documents, or cannot verify those of another";
             SUBSCRIPTIONS_ENDING "subscriptions_ending" Nothing Warning Services "integrate/change-feed.md"
                 "subscriptions of an earlier release stop unless their owners resume them";
+            DRILL_FAILED "drill_failed" Nothing Warning Nodes "operate/drills.md"
+                "a drill failed or did not finish, and has not passed since";
+            DRILL_OVERDUE "drill_overdue" Nothing Warning Nodes "operate/drills.md"
+                "a drill has not passed within its interval";
             SERVICE_STOPPED "service_stopped" Nothing Critical Services "operate/health.md"
                 "a service does not work";
             VOTER_STALLED "voter_stalled" Nothing Warning Nodes "runbooks/slow-disk.md"

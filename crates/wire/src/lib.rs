@@ -29,6 +29,7 @@ pub mod csv;
 pub mod cursor;
 pub mod directory;
 pub mod drafts;
+pub mod drills;
 pub mod errors;
 pub mod feed;
 pub mod forecast;

@@ -341,6 +341,16 @@ macro_rules! operations {
                 CheckRevocations(CheckRevocationsRequest) -> CheckRevocationsResponse
                     = check_revocations in cluster::revocations::calls: ADMINISTER, Reads;
             }
+            ClusterDrills {
+                HoldDrillLock(HoldDrillLockRequest) -> HoldDrillLockResponse
+                    = hold_drill_lock in cluster::drills::lock: ADMINISTER, Writes;
+            }
+            OutboxFiles {
+                ExportOutbox(ExportOutboxRequest) -> ExportOutboxResponse
+                    = export_outbox in outbox::export: ADMINISTER, Reads;
+                ImportOutbox(ImportOutboxRequest) -> ImportOutboxResponse
+                    = import_outbox in outbox::import: ADMINISTER, Writes;
+            }
             ClusterJobs {
                 ListJobs(ListJobsRequest) -> ListJobsResponse
                     = list_jobs in cluster::jobs::board: ADMINISTER, Reads;

@@ -1,5 +1,7 @@
 //! `banyan deploy`: makes Debian hosts match a topology file, over SSH.
 
+pub(crate) mod schedule;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -39,6 +41,8 @@ pub(crate) enum Command {
     Apply(Apply),
     /// Bring a lost or outdated directory up to date from the hosts
     Recover(Recover),
+    /// Run the drills that are due in a weekly window, from a systemd timer on this machine
+    Schedule(schedule::Schedule),
     /// Print the nodes as targets for Prometheus's file-based service discovery
     Targets(Place),
 }
@@ -113,6 +117,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             (apply.scope, (!apply.dry_run).then_some(options))
         }
         Command::Recover(it) => return Box::pin(recover(global, &it)).await,
+        Command::Schedule(it) => return schedule::run(global, &it),
         Command::Targets(place) => return targets(global, &place.dir),
     };
     let directory = scope.place.dir;

@@ -1,12 +1,15 @@
 //! `banyan drill`: rehearsed losses on a local cluster, planned, run, measured and filed.
 
 pub(crate) mod all;
+pub(crate) mod due;
 pub(crate) mod filed;
 mod forecast;
 mod guard;
+mod lease;
 pub(crate) mod recover;
 pub(crate) mod restore;
 pub(crate) mod run;
+pub(crate) mod status;
 
 use std::path::{Path, PathBuf};
 
@@ -46,6 +49,10 @@ pub(crate) enum Command {
     },
     /// Run the fault scenarios that damage no data in sequence and write a summary
     All(all::All),
+    /// Run the scenarios that have never passed, have failed or will soon be overdue
+    Due(due::Due),
+    /// Show when each scenario is due and who is drilling, and verify the cluster's results
+    Status(status::Status),
     /// Test recovery from quorum loss on a copy of one voter's data
     Recover(recover::Recover),
     /// Show a saved drill report
@@ -264,18 +271,20 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::List => Ok(list(global, Some(restore::LISTED))),
         Command::Plan { drill } => rehearse(global, drill, true).await,
         Command::Run { drill } => rehearse(global, drill, false).await,
-        Command::All(arguments) => all::every(global, &arguments).await,
-        Command::Recover(arguments) => recover::rehearse(global, &arguments).await,
+        Command::All(arguments) => Box::pin(all::every(global, &arguments)).await,
+        Command::Due(arguments) => Box::pin(due::rehearse(global, &arguments)).await,
+        Command::Status(arguments) => Box::pin(status::show(global, &arguments)).await,
+        Command::Recover(arguments) => Box::pin(recover::rehearse(global, &arguments)).await,
         Command::Report(arguments) => filed::show(global, &arguments),
         Command::Verify(arguments) => filed::verify(global, &arguments),
-        Command::Guard(arguments) => guard::watch(&arguments).await,
+        Command::Guard(arguments) => Box::pin(guard::watch(&arguments)).await,
     }
 }
 
 async fn rehearse(global: &Global, drill: AnyDrill, only_plan: bool) -> Result<Exit, Failure> {
     match drill {
-        AnyDrill::Fault(drill) => run::rehearse(global, drill, only_plan).await,
-        AnyDrill::Restore(drill) => restore::rehearse(global, &drill, only_plan).await,
+        AnyDrill::Fault(drill) => Box::pin(run::rehearse(global, drill, only_plan)).await,
+        AnyDrill::Restore(drill) => Box::pin(restore::rehearse(global, &drill, only_plan)).await,
     }
 }
 

@@ -16,7 +16,9 @@ const POLL: Duration = Duration::from_millis(250);
 /// Every member probes a node again within this time of its start.
 const PROBED_WITHIN_MS: u64 = 15_000;
 /// What only a leader reports, besides the conditions of writes and of survival.
-const OF_A_LEADER: [&str; 10] = [
+const OF_A_LEADER: [&str; 12] = [
+    "drill_failed",
+    "drill_overdue",
     "member_silent",
     "member_site_unknown",
     "voter_stalled",

@@ -28,7 +28,7 @@ use crate::shell::session::{Session, Usual};
 const HEARD_WITHIN_MS: u64 = 5_000;
 /// Time for the others that are left to catch up and get their vote.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(300);
-const RECORD: &str = "record.json";
+pub(crate) const RECORD: &str = "record.json";
 
 /// Without `--confirm` it only shows what each node holds, and which one the cluster could go on from.
 #[derive(Debug, Args)]

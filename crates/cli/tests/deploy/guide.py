@@ -78,6 +78,8 @@ def new():
     drill.wait()
     until("restart", lambda: pid(2) != 0, 120)
     until("healthy cluster", lambda: sh("banyan cluster check >/dev/null && echo healthy || true"))
+    until("expiry of the drill lock", lambda: "lock" not in banyan("drill status"), 240)
+    assert banyan("drill status node-down")["results"][0]["outcome"] == "unfinished"
     before = pid(2)
     drill = subprocess.Popen(["banyan", "drill", "run", "node-down", "n3", "--down", "60"], stderr=subprocess.DEVNULL)
     until("kill", lambda: pid(3) == 0)

@@ -25,6 +25,7 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
 
     a_drill_that_would_stop_writes_is_refused(&desk);
     a_drill_is_measured_and_filed(&desk);
+    a_missed_objective_is_a_condition_until_a_pass(&desk);
     a_recovery_is_rehearsed_on_a_copy(&desk);
     for (signal, code) in [(Signal::SIGINT, Some(5)), (Signal::SIGKILL, None)] {
         let mut drill = begin_and_wait_for_the_loss(&desk).await;
@@ -33,6 +34,12 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
         assert_eq!(
             refused["message"],
             "a drill is already running on this cluster"
+        );
+        let other = desk.types("banyan drill run leader-transfer --dir other --json");
+        let message = other.ends_with(5).failure()["message"].to_string();
+        assert!(
+            message.contains("operator@central on ") && message.contains("node-down"),
+            "{message}"
         );
         desk.types("banyan cluster down --dir cluster").ends_with(5);
         let process = Pid::from_raw(drill.id().cast_signed());
@@ -49,6 +56,14 @@ async fn a_drill_leaves_a_whole_cluster_however_it_ends() {
         })
         .await
         .unwrap();
+        let status = wait_for::condition("the release of the lock", WITHIN, async || {
+            let status = status(&desk, "node-down");
+            match status.get("lock") {
+                Some(lock) => Err(lock.to_string()),
+                None => Ok(status),
+            }
+        });
+        assert_eq!(status.await.unwrap()["results"][0]["outcome"], "unfinished");
         let digest = desk.types("banyan digest --wait 30 --json").ends_with(0);
         assert_eq!(digest.answer("digest")["equal"], true);
     }
@@ -124,6 +139,51 @@ fn a_drill_is_measured_and_filed(desk: &Desk) {
     )
     .unwrap();
     desk.types(verify).ends_with(1).failure();
+}
+
+/// As the second workstation sees it.
+fn status(desk: &Desk, scenario: &str) -> serde_json::Value {
+    let shown = desk.types(&format!(
+        "banyan drill status {scenario} --dir other --json"
+    ));
+    shown.ends_with(0).answer("drill status")
+}
+
+/// Also sets up `other`, a second workstation with an objective that no drill can meet.
+fn a_missed_objective_is_a_condition_until_a_pass(desk: &Desk) {
+    desk.types("mkdir other && cp -a cluster/pki other && ln -s /bin/true other/control && cp -P other/control .")
+        .ends_with(0);
+    let topology = std::fs::read_to_string(desk.folder.join("cluster/topology.toml")).unwrap();
+    let strict = topology + "\n[objectives]\nleader-transfer.write_pause_ms = 1\n";
+    std::fs::write(desk.folder.join("other/topology.toml"), strict).unwrap();
+    assert_eq!(status(desk, "node-down")["results"][0]["outcome"], "passed");
+    let has_condition = || {
+        desk.types("banyan cluster status --json")
+            .out
+            .contains("drill_failed")
+    };
+    assert!(!has_condition());
+
+    let run = "banyan drill run leader-transfer --clients 1 --dir";
+    let missed = desk.types(&format!("{run} other")).ends_with(1).out;
+    assert!(missed.starts_with("MISSED: writes paused for "), "{missed}");
+    assert_eq!(
+        status(desk, "leader-transfer")["results"][0]["writes"]["verdict"],
+        "missed"
+    );
+    assert!(has_condition());
+    let due = desk
+        .types("banyan drill due --dry-run --dir other --json")
+        .ends_with(0)
+        .answer("drill due");
+    let due = due["due"].as_array().unwrap();
+    assert!(
+        due.ends_with(&["leader-transfer".into()]) && !due.contains(&"node-down".into()),
+        "{due:?}"
+    );
+
+    desk.types(&format!("{run} cluster")).ends_with(0);
+    assert!(!has_condition());
 }
 
 fn a_recovery_is_rehearsed_on_a_copy(desk: &Desk) {
@@ -206,6 +266,7 @@ case $1 in
 start) setsid banyand --config "$config" </dev/null >>"$cluster/nodes/$2/banyand.log" 2>&1 & ;;
 stop) kill $(process "$@") && while process "$@" >/dev/null; do sleep 0.1; done ;;
 kill) kill -KILL $(process "$@") ;;
+freeze) kill -STOP $(process "$@") ;;
 runs) process "$@" >/dev/null ;;
 esac
 "#;
@@ -228,9 +289,22 @@ fn nodes_on_other_machines_are_reached_by_commands(desk: &Desk) {
     let sites = sites.replace("\n[[sites]]", "\n[[sites]]\ncommands = COMMANDS");
     let inline = format!("{{ {} }}", commands.trim_end().replace('\n', ", "));
     let topology = format!("{}\n[[nodes]]{nodes}", sites.replace("COMMANDS", &inline));
-    std::fs::write(there.join("topology.toml"), topology).unwrap();
+    std::fs::write(there.join("topology.toml"), &topology).unwrap();
 
-    let drill = format!("banyan drill run node-down {LOST} --down {DOWN} --clients 1 --dir sites");
+    // The four commands of release 0.4 are enough for every other scenario.
+    desk.types("banyan drill plan site-down --site da-nang --dir sites")
+        .ends_with(0);
+    let drill = format!(
+        "banyan drill run site-silent --site da-nang --down {DOWN} --clients 1 --dir sites"
+    );
+    let refused = desk.types(&drill).ends_with(2).err;
+    assert!(refused.contains("add `freeze`"), "{refused}");
+    let freeze = format!("freeze = [{program:?}, \"freeze\", \"{{node}}\"], runs = ");
+    std::fs::write(
+        there.join("topology.toml"),
+        topology.replace("runs = ", &freeze),
+    )
+    .unwrap();
     let ran = desk.types(&format!("{drill} --json")).ends_with(0);
     let ran = ran.answer("drill run");
     assert_eq!(ran["passed"], true, "{ran}");

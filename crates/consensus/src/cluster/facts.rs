@@ -1,8 +1,8 @@
-//! The cluster's replicated facts about itself: each member's site, the backup repository, and
-//! what is revoked.
+//! The cluster's replicated facts about itself: each member's site, the backup repository, what
+//! is revoked, and the drill lock and results.
 //!
 //! The state machine stores them with the membership, so snapshots, digests and backups cover them.
-//! Their entries need feature level 4, and level 5 for revocations.
+//! Their entries need feature level 4, and level 5 for revocations and drills.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,6 +29,9 @@ pub(crate) fn merge(stored: &mut ClusterFacts, update: ClusterFacts) {
     stored.repository = update.repository.or(stored.repository.take());
     if let Some(revoked) = &update.revoked {
         stored.revoked.get_or_insert_default().add(revoked);
+    }
+    if let Some(step) = update.drill_step {
+        stored.drills.get_or_insert_default().apply(*step);
     }
 }
 
@@ -60,9 +63,7 @@ impl Consensus {
                 let proposed = self.propose_facts(update, within).await;
                 return proposed.map_err(|error| error.to_string());
             }
-            let leader = self.leader().ok_or("no leader is known")?;
-            let sent = self.relay(&leader, Kind::Facts(update), within).await;
-            sent.map(drop).map_err(|error| error.reason)
+            self.propose_at_leader(Kind::Facts(update), within).await
         })
     }
 }

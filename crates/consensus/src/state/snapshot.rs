@@ -218,6 +218,8 @@ mod tests {
                 members: vec![Default::default()],
                 repository: Some(Default::default()),
                 revoked: Some(Default::default()),
+                drills: Some(Default::default()),
+                drill_step: None,
             },
         };
         for past in [Past::default(), eventful] {

@@ -1,7 +1,12 @@
-//! What each drill would do to the quorum now, and the reports of past drills.
+//! The results of past drills, and what each drill would do to the quorum now.
+
+mod plot;
+mod results;
 
 use banyan_topology::survival::majority;
-use banyan_wire::v1::{Certainty, ClusterService, DrillSummary, MemberStatus, Stop};
+use banyan_wire::v1::{
+    Certainty, ClusterService, DrillSummary, GetOverviewResponse, MemberStatus, Stop,
+};
 use maud::{Html, html};
 
 use super::alerts::diagnosis;
@@ -14,15 +19,6 @@ const HARMLESS: [&str; 4] = ["slow-disk", "disk-stall", "leader-transfer", "rest
 
 pub(super) async fn show(page: Page) -> Reply {
     let view = View::read(&page, true).await?;
-    let (reports, failure) = (&view.local.drills, &view.local.drills_failure);
-    let report_heads = [
-        "audit.time",
-        "cluster.drill",
-        "audit.result",
-        "cluster.recovery",
-        "cluster.acknowledged",
-        "cluster.lost",
-    ];
     let plan_heads = [
         "cluster.drill",
         "cluster.voters_left",
@@ -31,21 +27,45 @@ pub(super) async fn show(page: Page) -> Reply {
     ];
     let plans = Box::pin(plans(&page, &view)).await;
     let body = html! {
-        h2 { (page.t("cluster.reports")) }
-        @if !failure.is_empty() {
-            p.notice.warn { (page.t("cluster.reports_failed")) " " code { (failure) } }
-        } @else if reports.is_empty() {
-            p.empty { (page.t("cluster.no_reports")) }
-        } @else {
-            p.muted { (page.t("cluster.unverified")) " " code { "banyan drill verify" } }
-            (ui::table(page.t("cluster.reports"), &report_heads.map(|key| page.t(key)), html! { @for it in reports { (report(&page, it)) } }))
-        }
+        @if let Some(programme) = &view.local.programme { (results::show(&page, programme)) }
+        (earlier_reports(&page, &view.local))
         h2 { (page.t("cluster.plans")) }
         p.muted { (page.t("cluster.plans_lead")) }
         (view.warning(&page))
         (ui::table(page.t("cluster.plans"), &plan_heads.map(|key| page.t(key)), plans))
     };
     Ok(page.render(page.t("cluster.drills"), body))
+}
+
+/// The reports in the node's directory from before the cluster recorded results.
+fn earlier_reports(page: &Page, overview: &GetOverviewResponse) -> Html {
+    let since_ms = overview
+        .programme
+        .as_ref()
+        .map(|it| it.since_ms / 1000 * 1000);
+    let is_earlier = |it: &&DrillSummary| since_ms.is_none_or(|since| it.began_ms < since);
+    let reports = Vec::from_iter(overview.drills.iter().filter(is_earlier));
+    let heads = [
+        "audit.time",
+        "cluster.drill",
+        "audit.result",
+        "cluster.recovery",
+        "cluster.acknowledged",
+        "cluster.lost",
+    ];
+    html! {
+        @if since_ms.is_none() || !reports.is_empty() {
+            h2 { (page.t("cluster.reports")) }
+            @if !overview.drills_failure.is_empty() {
+                p.notice.warn { (page.t("cluster.reports_failed")) " " code { (overview.drills_failure) } }
+            } @else if reports.is_empty() {
+                p.empty { (page.t("cluster.no_reports")) }
+            } @else {
+                p.muted { (page.t("cluster.unverified")) " " code { "banyan drill verify" } }
+                (ui::table(page.t("cluster.reports"), &heads.map(|key| page.t(key)), html! { @for it in reports { (report(page, it)) } }))
+            }
+        }
+    }
 }
 
 /// A drill, and the groups of members that it takes away, one after the other.

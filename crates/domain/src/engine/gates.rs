@@ -190,6 +190,10 @@ features! {
     OwnerCertificates: RELEASE_0_5, Enabled;
     /// The log records revoked certificates and document keys.
     Revocations: RELEASE_0_5, Enabled;
+    /// The log records the drill lock and the results of drills.
+    DrillLedger: RELEASE_0_5, Enabled;
+    /// An outbox can be exported to a file, which the leader imports.
+    OutboxFiles: RELEASE_0_5, Enabled;
     /// A search that reaches its limit gives a finding, and more namesakes are compared.
     CandidateLimits: RELEASE_0_5, Migration;
     /// The head of a household with a short number is indexed and found by street.

@@ -301,6 +301,33 @@ impl Seen {
         never_ended.fold(longest, Duration::max)
     }
 
+    /// The longest wait for a read at a node that was there, for a reader who keeps asking. Unlike
+    /// [`Self::longest_pause`], it does not take a slow line for an outage. `None`: nobody was asked.
+    pub fn longest_wait(
+        &self,
+        level: Level,
+        away: &[Span],
+        from: Duration,
+        until: Duration,
+    ) -> Option<Duration> {
+        let mut probes = Vec::from_iter(self.there(level, away, from, until));
+        probes.sort_by_key(|it| it.started);
+        let mut next_answer = BTreeMap::new();
+        let waits = probes.into_iter().rev().map(|probe| {
+            let next = next_answer.entry(&probe.node).or_insert(until);
+            if probe.answer.is_some() {
+                *next = probe.ended.min(*next);
+            }
+            let leaves = away.iter().filter(|it| it.node == probe.node);
+            let leaves = leaves.map(|it| Duration::from_millis(it.from_ms));
+            let ended = leaves
+                .filter(|it| *it > probe.started)
+                .fold(*next, Duration::min);
+            ended.saturating_sub(probe.started)
+        });
+        waits.max()
+    }
+
     /// The greatest staleness that came with a local answer of a node that was there.
     pub fn staleness_max(
         &self,
@@ -403,6 +430,22 @@ mod tests {
         assert_eq!(pause(&away, 2_000), ms(0));
         assert_eq!(seen.staleness_max(&[], ms(0), ms(2_000)), Some(ms(700)));
         assert_eq!(seen.staleness_max(&away, ms(0), ms(2_000)), Some(ms(30)));
+    }
+
+    #[test]
+    fn a_wait_ends_with_any_answer_however_slow() {
+        let slow = (0..20).map(|it| probe("slow", it * 100, it * 100 + 400, Some(0)));
+        let failing = [probe("a", 100, 101, None), probe("a", 900, 1_000, Some(0))];
+        let seen = Seen {
+            probes: slow.chain(failing).collect(),
+            looks: Vec::new(),
+        };
+        let wait = |level, away: &[Span], until| seen.longest_wait(level, away, ms(0), ms(until));
+        assert_eq!(wait(Level::Local, &[], 3_000), Some(ms(900)));
+        assert_eq!(wait(Level::Local, &[], 800), Some(ms(700)));
+        let away = [Span::new("a", ms(200), ms(850))];
+        assert_eq!(wait(Level::Local, &away, 3_000), Some(ms(400)));
+        assert_eq!(wait(Level::Linearizable, &[], 3_000), None);
     }
 
     #[test]

@@ -10,6 +10,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banyan_topology::Topology;
+use banyan_wire::v1::DrillResult;
 use maud::{DOCTYPE, Html, html};
 use serde::{Deserialize, Serialize};
 use time::format_description::well_known::Rfc3339;
@@ -20,6 +22,7 @@ use crate::rehearsal::Outcome;
 use crate::rehearsal::plan::Plan;
 use crate::reports::demo_report::Drill;
 use crate::reports::evidence::{self, EvidenceError};
+use crate::reports::objectives::Verdicts;
 use crate::reports::outbox::QueuedBirths;
 use crate::reports::picture;
 use crate::reports::timeline::Timeline;
@@ -30,6 +33,9 @@ const PAGE: &str = "report.html";
 /// `report.json`. Keys are stable: later versions add, none is renamed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct DrillReport {
+    /// Absent in reports from before release 0.5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objectives: Option<Verdicts>,
     pub cluster: String,
     /// When the load began: RFC 3339, UTC.
     pub began: String,
@@ -40,7 +46,7 @@ pub struct DrillReport {
     pub plan: Plan,
     pub drill: Drill,
     pub state_digest_equal: bool,
-    /// Promises that did not hold, one line each.
+    /// Promises that did not hold, and then the objectives that were not met, one line each.
     pub broken: Vec<String>,
     pub timeline: Timeline,
     /// BLAKE3 of the page that was signed with this report, in hexadecimal: two signed files could be of two drills.
@@ -83,11 +89,14 @@ fn hash(page: &str) -> String {
 }
 
 impl DrillReport {
-    /// What a drill found on a cluster of this name.
-    pub fn of(cluster: &str, outcome: &Outcome) -> DrillReport {
-        let broken = outcome.broken();
+    /// What a drill found, judged by the topology's objectives.
+    pub fn of(topology: &Topology, outcome: &Outcome) -> DrillReport {
+        let verdicts = Verdicts::of(outcome, topology.objectives(&outcome.plan.scenario));
+        let mut broken = outcome.broken();
+        broken.extend(verdicts.misses());
         DrillReport {
-            cluster: cluster.to_owned(),
+            objectives: Some(verdicts),
+            cluster: topology.cluster().to_owned(),
             // Only a year past 9999 cannot be written so.
             began: outcome
                 .began
@@ -105,6 +114,37 @@ impl DrillReport {
             outbox: outcome.outbox.clone(),
             absent: Vec::new(),
         }
+    }
+
+    /// One sentence for each objective.
+    pub fn verdicts(&self) -> Vec<String> {
+        let sentences = self.objectives.map(|it| it.sentences(self.passed));
+        sentences.unwrap_or_default()
+    }
+
+    /// What was broken besides the objectives.
+    pub fn violations(&self) -> &[String] {
+        let misses = self.objectives.map_or(0, |it| it.misses().count());
+        &self.broken[..self.broken.len().saturating_sub(misses)]
+    }
+
+    /// The part of the report that the cluster records.
+    pub fn result(&self) -> DrillResult {
+        DrillResult {
+            scenario: self.plan.scenario.clone(),
+            began: self.began.clone(),
+            passed: self.passed,
+            stops_writes: self.plan.stops_writes(),
+            writes: self.objectives.and_then(|it| it.writes.signed()),
+            reads: self.objectives.and_then(|it| it.reads.signed()),
+            broken: self.violations().to_vec(),
+            ..DrillResult::default()
+        }
+    }
+
+    /// The JSON file of a directory that holds a report.
+    pub fn json_in(folder: &Path) -> PathBuf {
+        folder.join(JSON)
     }
 
     /// Writes both files into a new directory among the cluster's, signs them with the operator's key, and returns the directory.
@@ -199,10 +239,10 @@ impl DrillReport {
         let picture = picture::draw(&self.timeline).map_err(|error| ReportError::Picture {
             reason: error.to_string(),
         })?;
-        let (verdict, class) = if self.passed {
-            ("Passed", "good")
-        } else {
-            ("BROKEN PROMISES", "bad")
+        let (verdict, class) = match self.violations() {
+            _ if self.passed => ("Passed", "good"),
+            [] => ("MISSED OBJECTIVES", "bad"),
+            _ => ("BROKEN PROMISES", "bad"),
         };
         let title = format!("Drill {} on {}", self.plan.scenario, self.cluster);
         Ok(html! {
@@ -220,6 +260,7 @@ impl DrillReport {
                         h1 { (title) }
                         p { (self.began) " · " (self.in_words()) }
                     }
+                    ul.objectives { @for verdict in self.verdicts() { li { (verdict) } } }
                     (self.broken_promises())
                     (self.tiles())
                     figure { (Html::from_already_escaped(picture)) }
@@ -246,8 +287,8 @@ impl DrillReport {
 
     fn broken_promises(&self) -> Html {
         html! {
-            @if !self.broken.is_empty() {
-                ul.broken { @for promise in &self.broken { li { (promise) } } }
+            @if !self.violations().is_empty() {
+                ul.broken { @for promise in self.violations() { li { (promise) } } }
             }
         }
     }
@@ -323,6 +364,7 @@ header p { margin: 0; color: #52606f }
 header .verdict { display: inline-block; color: #fff; font-weight: 700; padding: .15rem .8rem; border-radius: .3rem }
 .good { background: #2e7d50 }
 .bad { background: #be5032 }
+.objectives { list-style: none; padding: 0; font-size: 1.1rem; font-weight: 600 }
 .broken { border-left: .3rem solid #be5032; padding: .5rem 2rem; background: #fbeeea }
 .tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); gap: .8rem; margin: 1.4rem 0 }
 .tiles div { background: #f2f5f8; border-radius: .4rem; padding: .7rem .9rem }

@@ -2,6 +2,7 @@
 
 pub mod demo_report;
 pub mod drill_report;
+pub mod objectives;
 pub mod outbox;
 pub(crate) mod picture;
 pub mod restore_report;

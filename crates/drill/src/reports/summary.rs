@@ -4,11 +4,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::reports::drill_report::DrillReport;
+use crate::reports::objectives::Verdicts;
 
 /// One drill in `summary.json`. Keys are stable: later versions add, none is renamed.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Line {
     pub scenario: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objectives: Option<Verdicts>,
     /// Until writes went on; absent: they did not.
     pub rto_write_ms: Option<u64>,
     pub rto_read_linearizable_ms: u64,
@@ -22,7 +25,7 @@ pub struct Line {
     pub full_redundancy_s: f64,
     /// Absent: the survival goal does not speak of this.
     pub goal_held: Option<bool>,
-    /// Of the history that the clients kept: `passed`, or how many promises were broken.
+    /// `passed`, or how many promises and objectives were broken.
     pub checker: String,
     /// Whether the alerts of this scenario were silent before and fired in it; absent: nobody watched.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -37,6 +40,7 @@ impl Line {
         let drill = &report.drill;
         Line {
             scenario: drill.scenario.clone(),
+            objectives: report.objectives,
             rto_write_ms: drill.rto_ms,
             rto_read_linearizable_ms: drill.rto_read_linearizable_ms,
             rto_read_local_ms: drill.rto_read_local_ms,

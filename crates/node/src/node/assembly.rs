@@ -496,6 +496,7 @@ impl Node {
                 metrics.set_health(&service.health());
                 service.measure_outbox();
                 service.measure_forecast();
+                service.measure_drills();
                 readings::refresh(&metrics, &consensus, &stores, &policy);
             }),
             readiness: Arc::clone(&self.readiness),

@@ -26,6 +26,7 @@ mod connections;
 mod consistency;
 mod console;
 mod documents;
+mod drill_lock;
 mod drills;
 mod feed;
 mod followers;

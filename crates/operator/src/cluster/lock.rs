@@ -1,4 +1,5 @@
-//! The drill lock: allows one drill at a time and restores the cluster if the drill dies.
+//! A directory's lock, which allows one drill or rollout at a time, and the guard that restores the
+//! cluster if a drill dies.
 //!
 //! A drill takes nodes away, so that its own end must not leave them so. An error or a signal is seen to by the program itself. For its sudden
 //! death there is a second process, the guard, that was started before: it reads from a pipe that ends with the first one. What it finds missing
@@ -74,7 +75,8 @@ fn open(layout: &Layout) -> Result<(File, PathBuf), CustodyError> {
 }
 
 /// What a guard does: waits for the end of the program at the other side of `pipe`, and brings the cluster back to all of its nodes, unless it was
-/// told that they are there. Returns the names of those that it started. Blocks the thread while it waits.
+/// told that they are there. Returns the names of those that it started, or `None` if it was told.
+/// Blocks the thread while it waits.
 ///
 /// # Errors
 /// As [`LocalCluster::restore`].
@@ -82,7 +84,7 @@ pub async fn guard(
     mut pipe: impl Read,
     cluster: impl Fn() -> Result<LocalCluster, ClusterError>,
     deadline: Duration,
-) -> Result<Vec<String>, ClusterError> {
+) -> Result<Option<Vec<String>>, ClusterError> {
     let mut told = Vec::new();
     #[expect(
         clippy::let_underscore_must_use,
@@ -90,13 +92,13 @@ pub async fn guard(
     )]
     let _ = pipe.read_to_end(&mut told);
     if told == RESTORED {
-        return Ok(Vec::new());
+        return Ok(None);
     }
     // Found only now: the program has written down what it did until its end. A drill that somebody began meanwhile is waited for.
     let found = cluster()?;
     // If the lock cannot be used, the nodes must still come back.
     let _custody = Custody::wait(found.layout()).ok();
-    cluster()?.restore(deadline).await
+    cluster()?.restore(deadline).await.map(Some)
 }
 
 #[cfg(test)]

@@ -349,7 +349,7 @@ impl<'a> Directory<'a> {
         let write = |name: &str, text: String| {
             fs::write(self.path.join(name), text).map_err(unwritable(&self.path))
         };
-        write(TOPOLOGY, topology.for_nodes().to_toml())?;
+        write(TOPOLOGY, topology.node_file())?;
         write("trial.key", new_key())?;
         let banyand =
             find_banyand(None).map_err(|error| DeployError::Invalid(access::reason(&error)))?;
@@ -420,7 +420,7 @@ impl<'a> Directory<'a> {
     /// The files of every node.
     pub(super) fn files(&self) -> Result<Files, DeployError> {
         let topology = &self.settings.topology;
-        let (text, mut all) = (topology.for_nodes().to_toml(), Files::new());
+        let (text, mut all) = (topology.node_file(), Files::new());
         for node in topology.nodes() {
             let (config, name) = (self.settings.config(node), node.name());
             let mut paths = Vec::new();

@@ -1,5 +1,8 @@
 //! Fault injection for drills. Cut links and slow disks recover after a timeout.
 
+pub(crate) mod lock;
+mod programme;
+
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 

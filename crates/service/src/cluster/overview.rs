@@ -46,6 +46,9 @@ pub(crate) async fn get_overview(
         },
         None => overview.drills_failure = "drills.reports_dir is not set".into(),
     }
+    if request.drills {
+        overview.programme = service.drill_programme().map(Box::new);
+    }
     if request.history {
         overview.events = Box::pin(history::list(service, context)).await;
     }

@@ -126,7 +126,8 @@ impl Service {
     }
 
     /// Replicates `given`, the sites of the members that have no record, and this leader's
-    /// repository. Returns whether anything changed. Does nothing below feature level 4.
+    /// repository, and starts the drill ledger. Returns whether anything changed. Does nothing
+    /// below feature level 4.
     pub(crate) async fn record_facts(
         &self,
         given: Option<MemberSite>,
@@ -145,7 +146,8 @@ impl Service {
         let update = ClusterFacts {
             members,
             repository,
-            revoked: None,
+            drill_step: self.first_drill_step()?,
+            ..ClusterFacts::default()
         };
         if update == ClusterFacts::default() {
             return Ok(false);

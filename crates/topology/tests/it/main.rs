@@ -2,3 +2,4 @@
 
 mod faults;
 mod files;
+mod objectives;

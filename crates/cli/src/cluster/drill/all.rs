@@ -7,13 +7,15 @@ use std::time::Instant;
 use banyan_drill::checks::alerts::{Alerts, AlertsError};
 use banyan_drill::rehearsal::scenario::{Kind, Scenario};
 use banyan_drill::reports::drill_report::DrillReport;
+use banyan_drill::reports::objectives::Verdicts;
 use banyan_drill::reports::summary::Line;
+use banyan_operator::cluster::LocalCluster;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Away, Fault, Load, attach, filed, run};
-use crate::cluster::cluster_failure;
+use super::lease::Lease;
+use super::{Away, Fault, Load, attach, run};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
@@ -60,14 +62,46 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
         require_absent(path)?;
     }
     let mut cluster = attach(&arguments.load.dir)?;
-    let custody = run::custody(&cluster)?;
+    let mut lease = Lease::take(&cluster, global.json).await?;
+    let ended = Box::pin(in_turn(global, &mut cluster, &mut lease, arguments)).await;
+    lease.end(ended).await
+}
+
+/// The scenario of this kind that hurts most, or why it is skipped.
+pub(super) fn worst(cluster: &LocalCluster, kind: Kind) -> Result<Fault, String> {
     let site = cluster.centre_site();
-    let centre = cluster
-        .nodes_at(&site)
-        .map_err(|error| cluster_failure(&error))?;
+    let centre = cluster.nodes_at(&site).map_err(|error| error.to_string())?;
+    Ok(Fault::Scenario(match kind {
+        Kind::SiteDown => Scenario::SiteDown { site },
+        Kind::SiteSilent if !cluster.can_freeze(&centre) => {
+            return Err(format!("{site} has no `freeze` command"));
+        }
+        Kind::SiteSilent => Scenario::SiteSilent { site },
+        Kind::NodeDown => Scenario::NodeDown {
+            nodes: centre.into_iter().take(1).collect(),
+        },
+        Kind::Partition => Scenario::Partition { site },
+        Kind::ProvinceCutOff if cluster.topology().learners().next().is_none() => {
+            return Err("no province is online".into());
+        }
+        Kind::ProvinceCutOff => Scenario::ProvinceCutOff { site: None },
+        Kind::LeaderTransfer => Scenario::LeaderTransfer { to: None },
+        Kind::RollingRestart => Scenario::RollingRestart,
+        Kind::SlowDisk => Scenario::SlowDisk { node: None },
+        Kind::DiskStall => Scenario::DiskStall { node: None },
+        Kind::DiskFull => Scenario::DiskFull { node: None },
+    }))
+}
+
+async fn in_turn(
+    global: &Global,
+    cluster: &mut LocalCluster,
+    lease: &mut Lease,
+    arguments: &All,
+) -> Result<Exit, Failure> {
     let alerts = match &arguments.prometheus {
         Some(program) => Some(
-            Alerts::watch(&cluster, program)
+            Alerts::watch(cluster, program)
                 .await
                 .map_err(alerts_failure)?,
         ),
@@ -75,31 +109,13 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
     };
     let (mut lines, mut absent) = (Vec::new(), BTreeSet::new());
     for kind in Kind::ALL {
-        // The leader's machine, and the site of the centre: the losses that hurt most.
-        let scenario = match kind {
-            Kind::SiteDown => Scenario::SiteDown { site: site.clone() },
-            Kind::SiteSilent if !cluster.can_freeze(&centre) => {
-                note(&format!(
-                    "site-silent is skipped: {site} has no `freeze` command"
-                ));
+        let fault = match worst(cluster, kind) {
+            Ok(fault) => fault,
+            Err(why) => {
+                note(&format!("{} is skipped: {why}", kind.name()));
                 continue;
             }
-            Kind::SiteSilent => Scenario::SiteSilent { site: site.clone() },
-            Kind::NodeDown => Scenario::NodeDown {
-                nodes: centre.iter().take(1).cloned().collect(),
-            },
-            Kind::Partition => Scenario::Partition { site: site.clone() },
-            Kind::ProvinceCutOff => Scenario::ProvinceCutOff { site: None },
-            Kind::LeaderTransfer => Scenario::LeaderTransfer { to: None },
-            Kind::RollingRestart => Scenario::RollingRestart,
-            Kind::SlowDisk => Scenario::SlowDisk { node: None },
-            Kind::DiskStall => Scenario::DiskStall { node: None },
-            Kind::DiskFull => Scenario::DiskFull { node: None },
         };
-        if kind == Kind::ProvinceCutOff && cluster.topology().learners().next().is_none() {
-            note("province-cut-off is skipped: no province is online");
-            continue;
-        }
         if !global.json {
             note(kind.name());
         }
@@ -109,26 +125,23 @@ pub(super) async fn every(global: &Global, arguments: &All) -> Result<Exit, Fail
             }
         }
         let began = Instant::now();
-        let plan = run::plan(&mut cluster, &Fault::Scenario(scenario), "").await?;
+        let plan = run::plan(cluster, &fault, "").await?;
         let down = match (&alerts, kind) {
             (Some(_), Kind::SlowDisk) => arguments.away.down.max(DISK_SLOW_FOR),
             (Some(_), Kind::DiskStall) => arguments.away.down.max(DISK_STALLS_FOR),
             _ => arguments.away.down,
         };
         let load = &arguments.load;
-        let report = run::carry_out(&mut cluster, plan, Some(down), load, global.json).await?;
+        let (report, folder) =
+            run::carry_out(cluster, lease, plan, Some(down), load, global.json).await?;
         let alert_fired = match &alerts {
             Some(alerts) => Some(all_fired(alerts, kind, began).await?),
             None => None,
         };
-        let folder = report
-            .file(&cluster)
-            .map_err(|error| filed::failure(&error))?;
         let verified = DrillReport::verify(&folder, &cluster.layout().operator_authority());
         lines.push(Line::of(&report, alert_fired, verified.is_ok()));
         absent.extend(cluster.absent().to_vec());
     }
-    drop(custody);
 
     let own = cluster.layout().drills().join("summary.json");
     if arguments.summary.is_none() {
@@ -196,9 +209,17 @@ fn words(shape: &Shape) -> String {
             if line.held() { "yes" } else { "NO" }.to_owned(),
         ]);
     }
+    let misses = shape.drills.iter().flat_map(|line| {
+        let misses = line.objectives.into_iter().flat_map(Verdicts::misses);
+        misses.map(|it| format!("{}: {it}.\n", line.scenario))
+    });
+    let mut verdicts = String::from_iter(misses);
+    if verdicts.is_empty() {
+        verdicts = "Every drill met its objectives for writes and current reads.\n".into();
+    }
     let absent = String::from_iter(shape.absent.iter().map(|it| format!("{it} was absent.\n")));
     format!(
-        "{}\n\n{absent}JSON summary: {}",
+        "{verdicts}\n{}\n\n{absent}JSON summary: {}",
         text_of(&rows),
         shape.summary
     )

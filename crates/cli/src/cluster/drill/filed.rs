@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banyan_drill::reports::demo_report;
 use banyan_drill::reports::drill_report::{DrillReport, ReportError};
+use banyan_drill::reports::objectives::Verdicts;
 use banyan_drill::reports::outbox::QueuedBirths;
 use banyan_drill::reports::restore_report::RestoreReport;
 use clap::Args;
@@ -62,6 +63,9 @@ impl Filed {
 
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Shape<'a> {
+    /// Absent in reports from before release 0.5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    objectives: Option<Verdicts>,
     passed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     goal_held: Option<bool>,
@@ -137,7 +141,7 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
         let passed = if verified.passed {
             "passed"
         } else {
-            "a guarantee was BROKEN"
+            "a guarantee or an objective was BROKEN"
         };
         format!(
             "Signed by {}, and not changed since: {} on {}, {}, {passed}.",
@@ -151,6 +155,7 @@ pub(super) fn verify(global: &Global, arguments: &Verify) -> Result<Exit, Failur
 pub(super) fn tell(global: &Global, folder: &Path) -> Result<Exit, Failure> {
     let report = DrillReport::read(folder).map_err(|error| failure(&error))?;
     let shape = Shape {
+        objectives: report.objectives,
         passed: report.passed,
         goal_held: report.goal_held,
         drill: &report.drill,
@@ -160,9 +165,7 @@ pub(super) fn tell(global: &Global, folder: &Path) -> Result<Exit, Failure> {
         broken: &report.broken,
         report: DrillReport::page_in(folder).display().to_string(),
     };
-    global
-        .output()
-        .answer(&shape, || words(&shape, report.rows()));
+    global.output().answer(&shape, || words(&shape, &report));
     Ok(if shape.passed {
         Exit::Done
     } else {
@@ -184,9 +187,9 @@ pub(super) fn failure(error: &ReportError) -> Failure {
     Failure::because(exit, error)
 }
 
-fn words(shape: &Shape<'_>, figures: Vec<(String, String)>) -> String {
+fn words(shape: &Shape<'_>, report: &DrillReport) -> String {
     let mut rows = bare_table();
-    for (label, value) in figures {
+    for (label, value) in report.rows() {
         rows.add_row([label, value]);
     }
     rows.add_row([
@@ -197,11 +200,15 @@ fn words(shape: &Shape<'_>, figures: Vec<(String, String)>) -> String {
             "NOT confirmed"
         },
     ]);
-    let mut text = text_of(&rows);
-    if shape.passed {
+    let mut text = String::from_iter(report.verdicts().into_iter().map(|it| it + "\n"));
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    text.push_str(&text_of(&rows));
+    if report.violations().is_empty() {
         text.push_str("\n\nNo acknowledged write was lost or applied twice.");
     }
-    for promise in shape.broken {
+    for promise in report.violations() {
         text.push_str(&format!("\nBROKEN: {promise}"));
     }
     text.push_str(&format!("\nReport and timeline: {}", shape.report));

@@ -20,6 +20,9 @@ pub(crate) struct Watch {
     /// Directory of the cluster
     #[arg(long, value_name = "DIRECTORY")]
     dir: PathBuf,
+    /// The drill lock to release after restoring the cluster
+    #[arg(long, value_name = "ID")]
+    lock: Option<String>,
 }
 
 /// A running guard.
@@ -29,11 +32,12 @@ pub(super) struct Guard {
 
 impl Guard {
     /// Starts it. From now on the cluster is brought back when this process ends without [`Guard::dismiss`].
-    pub(super) fn start(directory: &Path) -> Result<Guard, Failure> {
+    pub(super) fn start(directory: &Path, lock: Option<&str>) -> Result<Guard, Failure> {
         let started = std::env::current_exe().and_then(|program| {
             Command::new(program)
                 .args(["drill", "guard", "--dir"])
                 .arg(directory)
+                .args(lock.iter().flat_map(|id| ["--lock", id]))
                 .stdin(Stdio::piped())
                 .stdout(Stdio::null())
                 // A group of its own: what ends this process from the terminal does not end the guard.
@@ -60,6 +64,13 @@ pub(super) async fn watch(arguments: &Watch) -> Result<Exit, Failure> {
     let started = lock::guard(std::io::stdin(), cluster, RESTORED_WITHIN)
         .await
         .map_err(|error| cluster_failure(&error))?;
+    let Some(started) = started else {
+        return Ok(Exit::Done);
+    };
+    if let Some(id) = &arguments.lock {
+        let cluster = cluster().map_err(|error| cluster_failure(&error))?;
+        super::lease::release_abandoned(&cluster, id).await?;
+    }
     if !started.is_empty() {
         note(&format!(
             "the drill process was killed: its guard restarted {}",

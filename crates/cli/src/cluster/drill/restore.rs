@@ -1,14 +1,17 @@
 //! `drill run restore`.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use banyan_drill::rehearsal::restore;
 use banyan_drill::reports::restore_report::RestoreReport;
 use banyan_operator::deploy::backup_key;
+use banyan_wire::v1::DrillResult;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::lease::Lease;
 use super::{Listed, attach, filed, run};
 use crate::cluster::backup::Repository;
 use crate::shell::exit::Exit;
@@ -63,7 +66,6 @@ pub(super) async fn rehearse(
         });
         return Ok(Exit::Done);
     }
-    let _custody = run::custody(&cluster)?;
     let mut source = arguments.repository.source(Vec::new());
     let deployed = || backup_key(&cluster.layout().directory).filter(|_| cluster.is_remote());
     let own = Some(cluster.layout().backup_key()).filter(|it| it.is_file());
@@ -72,12 +74,28 @@ pub(super) async fn rehearse(
         let advice = "Name the file with --key-file.";
         return Err(Failure::usage("the backup key was not found").with_advice(advice));
     }
-    let drill = Box::pin(async { Ok(restore::run(&cluster, source).await) });
-    let report = run::until_interrupted(drill).await??;
-    let folder = report
-        .file(&cluster)
-        .map_err(|error| filed::failure(&error))?;
-    Ok(show(global, &report, &folder))
+    let mut lease = Lease::take(&cluster, global.json).await?;
+    let ended = Box::pin(async {
+        lease.begin(LISTED.scenario, Duration::ZERO, false).await?;
+        let drill = Box::pin(async { Ok(restore::run(&cluster, source).await) });
+        let report = run::until_interrupted(drill, &lease).await??;
+        let folder = report
+            .file(&cluster)
+            .map_err(|error| filed::failure(&error))?;
+        let result = DrillResult {
+            scenario: report.scenario.clone(),
+            began: report.began.clone(),
+            passed: report.passed,
+            broken: report.broken.clone(),
+            ..DrillResult::default()
+        };
+        lease
+            .record(&cluster, result, &folder.join(RestoreReport::FILE))
+            .await;
+        Ok(show(global, &report, &folder))
+    })
+    .await;
+    lease.end(ended).await
 }
 
 pub(super) fn show(global: &Global, report: &RestoreReport, folder: &Path) -> Exit {

@@ -1,5 +1,6 @@
 //! `drill plan` and `drill run`: one scenario on a cluster that is whole before and after.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use banyan_drill::cluster::lock::{Custody, CustodyError};
@@ -17,6 +18,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::forecast::{is_grave, losses};
 use super::guard::Guard;
+use super::lease::Lease;
 use super::{Drill, Fault, Load, attach, damage_failure, drill_failure, filed, plan_failure};
 use crate::cluster::cluster_failure;
 use crate::shell::exit::Exit;
@@ -78,17 +80,17 @@ pub(super) async fn rehearse(
             .answer(&planned, || words(&planned, &losses));
         return Ok(Exit::Done);
     }
-    let custody = custody(&cluster)?;
-    let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
-    let report = carry_out(&mut cluster, plan, down, &how.load, global.json).await?;
-    drop(custody);
-    let folder = report
-        .file(&cluster)
-        .map_err(|error| filed::failure(&error))?;
-    filed::tell(global, &folder)
+    let mut lease = Lease::take(&cluster, global.json).await?;
+    let ended = Box::pin(async {
+        let plan = plan(&mut cluster, &fault, &how.override_loss).await?;
+        let drill = carry_out(&mut cluster, &mut lease, plan, down, &how.load, global.json);
+        filed::tell(global, &drill.await?.1)
+    })
+    .await;
+    lease.end(ended).await
 }
 
-/// The right to take nodes away. Taken before a plan, which another drill would make worthless.
+/// The directory's lock.
 pub(crate) fn custody(cluster: &LocalCluster) -> Result<Custody, Failure> {
     Custody::take(cluster.layout()).map_err(|error| {
         let exit = match error {
@@ -160,14 +162,16 @@ async fn predict(
     Err(Failure::usage(message).with_advice(advice))
 }
 
-/// Runs a drill and leaves all nodes running, however it ends.
+/// Runs a drill and leaves all nodes running, however it ends. Returns its report, and the directory
+/// in which it is filed.
 pub(super) async fn carry_out(
     cluster: &mut LocalCluster,
+    lease: &mut Lease,
     plan: Plan,
     down: Option<u64>,
     load: &Load,
     quiet: bool,
-) -> Result<DrillReport, Failure> {
+) -> Result<(DrillReport, PathBuf), Failure> {
     let day = days_ago(1).map_err(|error| Failure::because(Exit::Fault, &error))?;
     let mut options = rehearsal::Options::new(load.seed, day);
     options.clients = usize::from(load.clients);
@@ -175,48 +179,63 @@ pub(super) async fn carry_out(
     cluster
         .forget_ending()
         .map_err(|error| cluster_failure(&error))?;
-    let guard = Guard::start(&cluster.layout().directory)?;
+    lease
+        .begin(&plan.scenario, options.down, plan.stops_writes())
+        .await?;
+    let guard = Guard::start(&cluster.layout().directory, lease.id())?;
     let mut narrator = Narrator::new(quiet);
     let drill = Box::pin(rehearsal::run(cluster, plan, &options, &mut narrator));
-    let ended = until_interrupted(drill).await;
-    whole_again(cluster, guard, ended.is_err()).await?;
-    Ok(DrillReport::of(cluster.topology().cluster(), &ended?))
+    let ended = until_interrupted(drill, lease).await;
+    whole_again(cluster, lease, guard, ended.is_err()).await?;
+    let report = DrillReport::of(cluster.topology(), &ended?);
+    let folder = report
+        .file(cluster)
+        .map_err(|error| filed::failure(&error))?;
+    lease
+        .record(cluster, report.result(), &DrillReport::json_in(&folder))
+        .await;
+    Ok((report, folder))
 }
 
 /// Lets the guard go once all nodes are there; brings them back before, after a drill that failed.
 pub(super) async fn whole_again(
     cluster: &mut LocalCluster,
+    lease: &mut Lease,
     guard: Guard,
     failed: bool,
 ) -> Result<(), Failure> {
     if failed {
         note("restoring all nodes");
         // If that fails, the guard is not dismissed and tries again.
-        let restored = cluster.restore(RESTORED_WITHIN).await;
-        restored.map_err(|error| cluster_failure(&error))?;
+        if let Err(error) = cluster.restore(RESTORED_WITHIN).await {
+            lease.abandon();
+            return Err(cluster_failure(&error));
+        }
     }
     guard.dismiss();
     Ok(())
 }
 
-/// A drill, or that somebody ended it from outside.
+/// Runs a drill until it ends, gets a signal or loses the lock.
 pub(super) async fn until_interrupted<T>(
     drill: impl Future<Output = Result<T, DrillError>>,
+    lease: &Lease,
 ) -> Result<T, Failure> {
     let watch = |kind| signal(kind).map_err(|error| Failure::because(Exit::Fault, &error));
     let mut interrupt = watch(SignalKind::interrupt())?;
     let mut terminate = watch(SignalKind::terminate())?;
     let mut hangup = watch(SignalKind::hangup())?;
-    tokio::select! {
+    let cause = tokio::select! {
+        biased;
+        () = lease.lost() => "could not renew its lock",
+        _ = interrupt.recv() => "was interrupted",
+        _ = terminate.recv() => "was interrupted",
+        _ = hangup.recv() => "was interrupted",
         outcome = drill => return outcome.map_err(drill_failure),
-        _ = interrupt.recv() => {}
-        _ = terminate.recv() => {}
-        _ = hangup.recv() => {}
-    }
-    Err(Failure::new(
-        Exit::Unavailable,
-        "the drill was interrupted; all nodes are running again, and nothing was compared",
-    ))
+    };
+    let message =
+        format!("the drill {cause}; all nodes are running again, and nothing was compared");
+    Err(Failure::new(Exit::Unavailable, message))
 }
 
 fn words(planned: &Planned, losses: &[Loss]) -> String {

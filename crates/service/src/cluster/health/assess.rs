@@ -41,6 +41,7 @@ impl Service {
             self.check_writes(&status, &mut health);
             self.check_members(&status, &mut health);
             self.check_subscriptions(&mut health);
+            self.check_drills(&mut health);
             if self.lacks_backups() {
                 let advice = "set backup.url, or backup.declined = true";
                 health.add(Check::BACKUPS_MISSING, advice);
@@ -237,6 +238,27 @@ impl Service {
         if count > 0 {
             let detail = format!("{count}; `banyan subscription list` shows the deadlines");
             health.add(Check::SUBSCRIPTIONS_ENDING, detail);
+        }
+    }
+
+    fn check_drills(&self, health: &mut Health) {
+        let (schedules, now_ms) = self.drill_schedules();
+        let (mut failed, mut overdue) = (Vec::new(), Vec::new());
+        for it in schedules.iter().filter(|it| it.obstacle.is_empty()) {
+            failed.extend(it.has_failed.then_some(it.scenario.as_str()));
+            overdue.extend(
+                (1..now_ms)
+                    .contains(&it.due_ms)
+                    .then_some(it.scenario.as_str()),
+            );
+        }
+        for (check, scenarios) in [
+            (Check::DRILL_FAILED, failed),
+            (Check::DRILL_OVERDUE, overdue),
+        ] {
+            if !scenarios.is_empty() {
+                health.add(check, scenarios.join(", "));
+            }
         }
     }
 

@@ -16,6 +16,7 @@ pub(crate) struct HealthMetrics {
     alerts: Family<[(&'static str, String); 2], Gauge>,
     stops: Family<[(&'static str, String); 4], Gauge>,
     certificates: Family<[(&'static str, String); 1], Gauge>,
+    drills_due: Family<[(&'static str, String); 1], Gauge>,
     disk_available: Unsigned,
     disk_reserve: Unsigned,
     outbox_waiting: Unsigned,
@@ -31,6 +32,8 @@ impl HealthMetrics {
         registry.register("health_alert", help, self.alerts.clone());
         let help = "Stops that the leader predicts for the loss of a site or node";
         registry.register("loss_stops", help, self.stops.clone());
+        let help = "When a drill scenario becomes overdue; only at the leader";
+        registry.register("drill_due_timestamp_seconds", help, self.drills_due.clone());
         let help = "When a certificate in use expires";
         registry.register(
             "certificate_expiry_timestamp_seconds",
@@ -86,6 +89,18 @@ impl HealthMetrics {
 }
 
 impl Service {
+    /// Updates the times at which drills are due, which only a leader reports.
+    pub fn measure_drills(&self) {
+        let gauges = &self.metrics.health.drills_due;
+        gauges.clear();
+        let schedules = self.drill_schedules().0.into_iter();
+        for it in schedules.filter(|it| it.due_ms != 0 && self.consensus.leads()) {
+            gauges
+                .get_or_create(&[("scenario", it.scenario)])
+                .set(it.due_ms / 1000);
+        }
+    }
+
     /// Updates the gauges of the forecast, which only a leader has.
     pub fn measure_forecast(&self) {
         let gauges = &self.metrics.health.stops;
