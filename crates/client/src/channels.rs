@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banyan_io::progress::{KEEP_ALIVE_TIMEOUT, Progress, Watched};
+use banyan_io::progress::{KEEP_ALIVE_TIMEOUT, Watched};
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Error, Identity};
@@ -13,6 +13,7 @@ use tower::ServiceExt as _;
 use crate::context::Context;
 use crate::link::Link;
 use crate::options::{Options, Transport};
+use crate::silence::Liveness;
 use crate::streams::CallStream;
 use crate::token::AddToken;
 
@@ -41,6 +42,7 @@ pub(crate) struct Channels {
 struct Open {
     channel: Arc<Channel>,
     stream: Option<Arc<CallStream>>,
+    liveness: Arc<Liveness>,
 }
 
 impl Channels {
@@ -88,9 +90,10 @@ impl Channels {
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         tcp.set_connect_timeout(Some(self.connect_timeout));
-        let transport = self.transport;
+        let (transport, liveness) = (self.transport, Arc::<Liveness>::default());
+        let progress = liveness.progress.clone();
         let connector = tcp.map_response(move |stream: TokioIo<_>| {
-            let watched = Watched::new(stream.into_inner(), SILENCE_MAX, Progress::default());
+            let watched = Watched::new(stream.into_inner(), SILENCE_MAX, progress.clone());
             TokioIo::new(match transport {
                 Transport::Unary => watched.gathering(),
                 Transport::Streams => watched,
@@ -102,6 +105,7 @@ impl Channels {
                 self.token.clone(),
             )),
             stream: None,
+            liveness,
         };
         let link = self.link(&mut new);
         if open.len() < CHANNELS_MAX {
@@ -114,6 +118,7 @@ impl Channels {
         let link = Link {
             channel: Arc::clone(&open.channel),
             stream: None,
+            liveness: Arc::clone(&open.liveness),
             forwarding: false,
         };
         let stream = match self.transport {

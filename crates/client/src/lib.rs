@@ -36,6 +36,7 @@ mod outbox;
 mod reads;
 mod retry;
 mod scan;
+mod silence;
 mod streams;
 mod target;
 mod token;

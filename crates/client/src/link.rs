@@ -17,6 +17,7 @@ use tonic::{Request, Status};
 use crate::boxed;
 use crate::channels::Channel;
 use crate::erased::{Call, Reply, decode};
+use crate::silence::Liveness;
 use crate::streams::CallStream;
 
 /// Answers larger than this are refused by the client. A history of 1000 versions fits.
@@ -27,6 +28,7 @@ pub(crate) struct Link {
     /// Shared, because cloning a channel allocates and a call on the stream needs none.
     pub(crate) channel: Arc<Channel>,
     pub(crate) stream: Option<Arc<CallStream>>,
+    pub(crate) liveness: Arc<Liveness>,
     /// Whether a follower forwards a write. Otherwise it redirects the client to the leader.
     pub(crate) forwarding: bool,
 }

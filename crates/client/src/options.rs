@@ -22,7 +22,8 @@ pub struct Options {
     /// Time for one try; the node is told it as `grpc-timeout`. 5 s by default. For a batch or
     /// a call that is never streamed, it doubles each time it expires.
     pub try_timeout: Duration,
-    /// Time for a connection to be made, the TLS handshake included. 2 s by default.
+    /// Time for a connection to be made, the TLS handshake included. 2 s by default. An
+    /// endpoint that shows no sign of life for about two thirds of it is left for one that does.
     pub connect_timeout: Duration,
     /// The first pause. 10 ms by default.
     pub backoff_first: Duration,

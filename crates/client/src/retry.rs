@@ -1,6 +1,8 @@
 //! The retry loop of one call: endpoint choice, leader hints and backoff.
 
 use std::collections::BTreeSet;
+use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_wire::transfers;
@@ -13,6 +15,7 @@ use crate::classify::{Next, Trouble};
 use crate::client::{Shared, distinct};
 use crate::link::Link;
 use crate::options::{Options, Stats};
+use crate::silence::{first_to_answer, substitute};
 use crate::target::{Target, normal_url};
 use crate::window::Window;
 
@@ -68,6 +71,8 @@ pub(crate) struct Journey<'a> {
     overtime: Duration,
     /// The endpoint that last named a leader.
     referrer: Option<usize>,
+    /// The endpoint that answered while the last one was silent.
+    substitute: Option<Target>,
     /// The latest error from a node, which says more than a later failure to connect.
     reported: Option<Trouble>,
     /// Writes are forwarded by the nodes that are called.
@@ -103,6 +108,7 @@ impl<'a> Journey<'a> {
             try_timeout_grows: false,
             overtime: Duration::ZERO,
             referrer: None,
+            substitute: None,
             reported: None,
             forwarding: shared.forwards(),
             window: None,
@@ -212,7 +218,8 @@ impl<'a> Journey<'a> {
                 Some(window) => Some(window.enter(self.stats.tries > 0, self.left() / 2).await),
                 None => None,
             };
-            let result = self.attempt_once(&mut attempt).await;
+            // Boxed with its timers, because callers keep many calls side by side.
+            let result = Box::pin(self.attempt_once(&mut attempt)).await;
             match (turn, &result) {
                 (Some(turn), Ok(_)) => turn.served(),
                 (Some(turn), Err(trouble)) if matches!(trouble.next, Next::Wait(_)) => {
@@ -249,11 +256,39 @@ impl<'a> Journey<'a> {
             maybe_applied: false,
         })?;
         link.forwarding = self.forwarding;
+        let (liveness, can_move) = (Arc::clone(&link.liveness), self.can_move());
+        self.substitute = None;
+        if can_move && liveness.is_silent() {
+            let within = self.shared.options.connect_timeout.min(self.left() / 2);
+            let other = Box::pin(first_to_answer(self.shared, &self.route, self.here));
+            self.substitute = timeout(within, other).await.ok().flatten();
+            if self.substitute.is_some() {
+                return Err(Trouble {
+                    next: Next::Other(None),
+                    reason: format!("{} is silent", self.stats.endpoint),
+                    detail: None,
+                    maybe_applied: false,
+                });
+            }
+        }
         let time = self.try_timeout.min(self.left());
         let started = Instant::now();
         // The node answers a little before this time is up, so that its own words arrive.
         // Boxed: tonic's future is some 20 KiB, and callers keep many of ours side by side.
-        let result = timeout(time + self.overtime, Box::pin(attempt(link, time))).await;
+        let mut answer = pin!(timeout(time + self.overtime, Box::pin(attempt(link, time))));
+        let is_watched = can_move && (self.can_abandon() || !liveness.progress.has_received());
+        let result = tokio::select! {
+            biased;
+            result = &mut answer => result,
+            other = substitute(self.shared, &self.route, self.here), if is_watched => {
+                self.substitute = Some(other);
+                if self.can_abandon() && liveness.progress.has_received() {
+                    return Err(Trouble::silence(started.elapsed()));
+                }
+                // A first connection soon fails, which proves that nothing was sent.
+                answer.await
+            }
+        };
         if self.try_timeout_grows {
             self.try_timeout = self.try_timeout.max(2 * started.elapsed());
         }
@@ -262,6 +297,19 @@ impl<'a> Journey<'a> {
             Ok(Err(status)) => Err(Trouble::of_status(&status)),
             Err(_) => Err(Trouble::silence(time)),
         }
+    }
+
+    /// Whether another endpoint can take the place of a silent one.
+    fn can_move(&self) -> bool {
+        let tries_max = self.shared.options.tries_max;
+        matches!(self.roaming, Roaming::Anywhere | Roaming::Endpoints)
+            && tries_max.is_none_or(|most| self.stats.tries < most.get())
+    }
+
+    /// Whether a request that may have been sent can be given up early. A large one on a slow line
+    /// holds up the health check, and would look the same at every endpoint.
+    fn can_abandon(&self) -> bool {
+        !self.at_most_once && !self.try_timeout_grows && self.try_timeout != Duration::MAX
     }
 
     /// Chooses the next endpoint after trouble and waits as long as needed, or ends the call.
@@ -309,7 +357,10 @@ impl<'a> Journey<'a> {
         if tries_max.is_some_and(|most| self.stats.tries >= most.get()) {
             return Err(End::Expired(Some(trouble)));
         }
-        let pause = match forwarder {
+        let substitute = self.substitute.take().filter(|_| trouble.detail.is_none());
+        let substitute =
+            substitute.and_then(|it| self.route.iter().position(|to| to.url == it.url));
+        let pause = match forwarder.or(substitute) {
             Some(place) => {
                 (self.here, self.hints_in_row) = (place, 0);
                 Duration::ZERO

@@ -5,7 +5,7 @@ use std::{
     fmt,
     future::Future,
     sync::{
-        Arc, Weak,
+        Arc, Mutex, MutexGuard, PoisonError, Weak,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -34,6 +34,7 @@ use crate::{
     cluster::time::ClusterClock,
     leader::auto_transfer::{self, AutoTransfer, Avoided, LeaderPin},
     leader::election_priority,
+    leader::vacancies::Vacancies,
     leader::voter_clocks::{ClockVerdict, VoterClocks},
     log::LogAdapter,
     log::{compaction, payload},
@@ -98,6 +99,7 @@ where
     stopping: AtomicBool,
     stay: LeaderPin,
     avoided: Avoided,
+    vacancies: Mutex<Vacancies>,
     clock: Arc<dyn Clock>,
     clocks: VoterClocks,
     retired: Retired,
@@ -302,6 +304,7 @@ where
             stopping: AtomicBool::new(false),
             stay,
             avoided,
+            vacancies: Mutex::default(),
             retired: parts.retired,
             incarnation: parts.incarnation,
             peers,
@@ -334,6 +337,11 @@ where
 
     pub(crate) fn avoided(&self) -> &Avoided {
         &self.inner.avoided
+    }
+
+    pub(crate) fn vacancies(&self) -> MutexGuard<'_, Vacancies> {
+        let vacancies = self.inner.vacancies.lock();
+        vacancies.unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn peers(&self) -> Option<&Peers<R>> {

@@ -50,6 +50,7 @@ pub use cluster::time::ClusterClock;
 pub use consensus::{Consensus, Failure, NotRecovered, StartError};
 pub use leader::auto_transfer::{DiskStallProbe, Preference};
 pub use leader::bootstrap::BootstrapError;
+pub use leader::tenure::Superseded;
 pub use leader::transfer::TransferError;
 pub use leader::voter_clocks::{ClockVerdict, OFFSET_MAX};
 pub use log::payload::PayloadFault;

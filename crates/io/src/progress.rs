@@ -6,7 +6,7 @@
 
 use std::io;
 use std::pin::{Pin, pin};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -37,16 +37,39 @@ pub fn limit_stall(stream: &TcpStream, stall_max: Duration) {
     let _unsupported = socket2::SockRef::from(stream).set_tcp_user_timeout(Some(stall_max));
 }
 
-/// When a connection last moved part of an upload that the line was holding back. Clones share it.
+/// The other side's latest signs of life. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Progress(Arc<Mutex<Option<Instant>>>);
+pub struct Progress(Arc<Mutex<Signs>>);
+
+#[derive(Debug, Default)]
+struct Signs {
+    /// When part of an upload that the line was holding back last moved.
+    moved: Option<Instant>,
+    received: Option<Instant>,
+}
 
 impl Progress {
     /// Whether an upload has moved within this time.
     #[must_use]
     pub fn moved_within(&self, time: Duration) -> bool {
-        let moved = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        moved.is_some_and(|at| at.elapsed() < time)
+        self.signs().moved.is_some_and(|at| at.elapsed() < time)
+    }
+
+    /// Whether data has arrived, or an upload has moved, since this moment.
+    #[must_use]
+    pub fn alive_since(&self, moment: Instant) -> bool {
+        let signs = self.signs();
+        signs.moved.max(signs.received) >= Some(moment)
+    }
+
+    /// Whether any data has arrived.
+    #[must_use]
+    pub fn has_received(&self) -> bool {
+        self.signs().received.is_some()
+    }
+
+    fn signs(&self) -> MutexGuard<'_, Signs> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -114,8 +137,7 @@ impl Watched {
         }
         if was_blocked {
             self.alive_at = Instant::now();
-            let moved = self.progress.0.lock();
-            *moved.unwrap_or_else(PoisonError::into_inner) = Some(self.alive_at);
+            self.progress.signs().moved = Some(self.alive_at);
         }
         result
     }
@@ -127,11 +149,15 @@ impl AsyncRead for Watched {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        let filled = buffer.filled().len();
         let result = Pin::new(&mut self.stream).poll_read(context, buffer);
         if result.is_pending() {
             return self.poll_silence(context);
         }
         self.alive_at = Instant::now();
+        if buffer.filled().len() > filled {
+            self.progress.signs().received = Some(self.alive_at);
+        }
         result
     }
 }

@@ -10,6 +10,7 @@ mod certificates;
 mod node;
 mod outbox;
 mod reads;
+mod silence;
 mod streams;
 mod trust;
 mod writes;

@@ -87,6 +87,9 @@ pub(crate) async fn run<R, SM>(
         };
         let (raft, timing) = (consensus.raft(), consensus.timing());
         let status = (!consensus.is_province()).then(|| consensus.status());
+        if status.is_some() {
+            consensus.look_for_vacancy();
+        }
         let line = status.and_then(|mut status| {
             let place = place(&status)?;
             let leader = status.leader.and_then(|id| status.members.remove(&id));

@@ -70,7 +70,7 @@ pub use pings::PeerVersion;
 pub use probes::{Probed, probe};
 pub use reloadable::Reloadable;
 pub use server::{PeerService, ServeError};
-pub use tls::{PeerConfig, PeerTls, TlsError, check_own};
+pub use tls::{PeerConfig, PeerTls, TlsError, check_own, identity_of_certificate};
 pub use trust::Trust;
 
 /// Largest message between peers, in bytes. An append carries at most `READ_BYTES_MAX` of entries, or one entry, whose

@@ -141,19 +141,12 @@ impl<R: AsyncRuntime, SM: RaftStateMachine<TypeConfig<R>>> Relay<R, SM> {
         let not_sent = Status::permission_denied;
         let leader = self.consensus.leader();
         let leader = leader.ok_or_else(|| not_sent("this voter knows no leader".to_owned()))?;
-        let (within, asked) = (time_of(&request), leader.node);
-        let superseded = self
-            .consensus
-            .wait_for_leader(within, move |it| it.is_some_and(|it| it != asked));
-        tokio::select! {
-            biased;
-            reply = send(&self.consensus, &leader, request) => reply.map_err(|error| {
-                match error.maybe_received {
-                    true => Status::unavailable(error.reason),
-                    false => not_sent(error.reason),
-                }
-            }),
-            true = superseded => Err(Status::unavailable("the leader has changed")),
+        let sent = Box::pin(send(&self.consensus, &leader, request));
+        match self.consensus.while_leading(leader.node, sent).await {
+            Ok(Ok(reply)) => Ok(reply),
+            Ok(Err(error)) if error.maybe_received => Err(Status::unavailable(error.reason)),
+            Ok(Err(error)) => Err(not_sent(error.reason)),
+            Err(superseded) => Err(Status::unavailable(superseded.to_string())),
         }
     }
 }
@@ -248,10 +241,20 @@ impl Consensus {
             if self.leads() {
                 return propose_payload(self, bytes, within).await;
             }
-            let leader = self.leader().ok_or("no leader is known")?;
-            let sent = self.relay(&leader, Kind::Entry(bytes), within).await;
-            sent.map(drop).map_err(|error| error.reason)
+            self.propose_at_leader(Kind::Entry(bytes), within).await
         })
+    }
+
+    /// Has the leader propose something for this voter.
+    pub(crate) async fn propose_at_leader(
+        &self,
+        kind: Kind,
+        within: Duration,
+    ) -> Result<(), String> {
+        let leader = self.leader().ok_or("no leader is known")?;
+        let sent = self.while_leading(leader.node, self.relay(&leader, kind, within));
+        let reply = sent.await.map_err(|error| error.to_string())?;
+        reply.map(drop).map_err(|error| error.reason)
     }
 
     /// Sends a request to a voter, which serves it if it leads and otherwise passes it to the

@@ -75,7 +75,7 @@ pub enum TlsError {
 ///
 /// # Errors
 /// When the certificate does not parse, or carries no `banyan:` URI, or more than one.
-pub(super) fn identity_of_certificate(certificate: &[u8]) -> Result<Identity, TlsError> {
+pub fn identity_of_certificate(certificate: &[u8]) -> Result<Identity, TlsError> {
     let (_, parsed) = X509Certificate::from_der(certificate)
         .map_err(|error| TlsError::Identity(format!("not X.509: {error}")))?;
     let names = parsed

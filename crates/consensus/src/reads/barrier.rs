@@ -47,8 +47,8 @@ use openraft_rt::{AsyncRuntime, Instant as _};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{
-    clock::Clock, cluster::member::Member, cluster::time::ClusterClock, reads::memory::Marks,
-    settings::Timing, types::TypeConfig,
+    clock::Clock, cluster::member::Member, cluster::time::ClusterClock,
+    leader::tenure::while_leading, reads::memory::Marks, settings::Timing, types::TypeConfig,
 };
 
 use ahead::Ahead;
@@ -474,7 +474,11 @@ where
                 Ok(Confirmed { position, time })
             }
             Some(leader) => match node {
-                Some(node) => self.wire.ask(leader, &node, urgency).await,
+                Some(node) => {
+                    let asked = self.wire.ask(leader, &node, urgency);
+                    let answer = while_leading(&self.raft, leader, asked).await;
+                    answer.map_err(|error| BarrierError::Unconfirmed(error.to_string()))?
+                }
                 None => Err(BarrierError::Unconfirmed(
                     "the leader is not in the membership".to_owned(),
                 )),

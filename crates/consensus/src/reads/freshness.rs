@@ -40,7 +40,7 @@ where
     /// only lags is not cut off.
     #[must_use]
     pub fn is_cut_off(&self) -> bool {
-        // One request to a dead leader times out, and the next one reaches its successor.
+        // Two rounds of voting, and the successor's first barrier.
         let election = self.timing().election_max * 2 + self.timing().heartbeat * 7;
         self.barriers().silence() > election.max(CUT_OFF_MIN)
     }

@@ -26,6 +26,7 @@ mod recovery;
 mod replication;
 mod rollbacks;
 mod script;
+mod silent_leader;
 mod skewed_clocks;
 mod snapshot_ordering;
 mod snapshots;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use banyan_consensus::Member;
 use banyan_consensus::network::ForwardError;
+use banyan_domain::NodeId;
 use banyan_wire::internal_v1::relay_reply::Kind as Reply;
 use banyan_wire::internal_v1::relay_request::Kind as Request;
 use banyan_wire::internal_v1::{ForwardedCall, ShipReply, ShipRequest, VouchReply, VouchRequest};
@@ -17,15 +18,18 @@ pub(crate) struct Upstream {
     /// The leader, or the voter that relays.
     pub(crate) member: Member,
     pub(crate) is_relay: bool,
+    /// The leader that this node knew when it chose the hop.
+    leader: Option<NodeId>,
 }
 
 impl Service {
     /// `None` if no leader is known.
     pub(crate) fn upstream(&self) -> Option<Upstream> {
-        let detour = self.detour();
+        let (detour, leader) = (self.detour(), self.consensus.leader());
         Some(Upstream {
             is_relay: detour.is_some(),
-            member: detour.or_else(|| self.consensus.leader())?,
+            leader: leader.as_ref().map(|it| it.node),
+            member: detour.or(leader)?,
         })
     }
 
@@ -52,12 +56,14 @@ impl Upstream {
             let is_new = |it: &Option<Member>| it.as_ref().is_some_and(|it| Some(it.node) != relay);
             detour.wait_for(is_new).await.is_ok()
         };
-        let elected = service.consensus.wait_for_leader(within, move |leader| {
-            leader.is_some_and(|leader| leader != asked)
-        });
+        // A relay may have gone silent together with its leader.
+        let known = self.leader;
+        let elected = service
+            .consensus
+            .wait_for_leader(within, move |leader| leader.is_some() && leader != known);
         tokio::select! {
             true = moved, if by_detour => {}
-            true = elected, if !self.is_relay => {}
+            true = elected, if known.is_some() => {}
             else => std::future::pending().await,
         }
     }

@@ -244,7 +244,12 @@ impl Service {
             ..Default::default()
         };
         let within = LEADER_TIMEOUT.min(context.remaining() / 2);
-        let reply = self.consensus.ship(&leader, request, within).await;
+        let asked = self.consensus.ship(&leader, request, within);
+        let reply = self
+            .consensus
+            .while_leading(leader.node, asked)
+            .await
+            .ok()?;
         // Without the leader's count, the node grants only its own share of the quota.
         let charged = reply.ok().and_then(|it| it.charged);
         if charged.is_none() && within == LEADER_TIMEOUT {
