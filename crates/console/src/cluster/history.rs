@@ -23,6 +23,8 @@ pub(super) fn render(page: &Page, view: &View, all: bool) -> Html {
     let events = &view.local.events;
     // Without the other voters' reports, this node's own loss of the leader is all that is known.
     let is_alone = is_learner || !view.is_leaders();
+    // While most voters hang, they report nothing, even to a leader.
+    let is_stopped = !view.local.writes_stopped.is_empty();
     let end = |it: &ClusterEvent| {
         if it.ended_ms == 0 {
             i64::MAX
@@ -40,7 +42,7 @@ pub(super) fn render(page: &Page, view: &View, all: bool) -> Html {
     for event in events.iter().rev() {
         let section = match event.kind.as_str() {
             "outage" => 0,
-            "cut_off" if is_alone && !in_outage(event) => 0,
+            "cut_off" if (is_alone || is_stopped && event.ended_ms == 0) && !in_outage(event) => 0,
             "election" if seen.insert((event.term, 0)) => 1,
             "cut_off" | "stopped" | "unreachable" | "alert" => 2,
             "backup" if seen.insert((0, event.began_ms)) => 3,
@@ -69,6 +71,9 @@ pub(super) fn render(page: &Page, view: &View, all: bool) -> Html {
 
 fn entry(page: &Page, event: &ClusterEvent) -> Html {
     let subject = match event.kind.as_str() {
+        "outage" if matches!(&*event.subject, "leader_silent" | "disk_stalled") => {
+            page.label("outage_cause", &event.subject)
+        }
         "outage" | "alert" => page.label("health_check", &event.subject),
         "job_done" | "job_failed" => page.label("background", &event.subject),
         _ => &event.subject,

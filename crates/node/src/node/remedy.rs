@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use banyan_consensus::{Member, StartError as ConsensusError};
+use banyan_service::cluster::history::note_full_disk;
 use banyan_service::cluster::metrics::Metrics;
 use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_storage::{
@@ -153,6 +154,7 @@ impl Remedy {
             if !self.not_ready("the disk is full", stop_asked, wait)? {
                 return Ok(Next::Stop);
             }
+            note_full_disk(self.config.data_dir());
         }
         if let Some(cause) = self.late_key() {
             tracing::error!(cause, "a key is not available: this node starts when it is");

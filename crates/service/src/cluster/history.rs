@@ -1,35 +1,36 @@
 //! Records what a node sees of elections, outages, backups and jobs.
 //!
-//! Nothing can be replicated during an outage, so each node keeps its own file. The file's
-//! modification time is the node's last sign of life, which dates a crash without periodic syncs.
+//! Nothing can be replicated during an outage, so each node keeps its own file. The outages
+//! follow from the voters' files together.
 
-#![expect(clippy::disallowed_methods, reason = "in the data directory")]
+mod file;
+mod outages;
+mod stalls;
 
 use std::cmp::Reverse;
-use std::time::{Duration, UNIX_EPOCH};
-use std::{fs, io};
+use std::io;
+use std::time::Duration;
 
 use banyan_consensus::{BarrierError, Role, Status};
-use banyan_storage::Setting;
 use banyan_wire::operations::Rpc as _;
 use banyan_wire::v1::{Call, ClusterEvent, GetOverviewRequest};
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 
+use self::file::FILE;
+pub use self::file::note_full_disk;
+use self::outages::{LEADER_SILENT, with_outages};
+use self::stalls::Stalls;
 use super::pulse::Pulse;
-use super::timeline::{Timeline, event, outages};
+use super::timeline::{Timeline, event};
 use crate::cluster::health::{Blocks, Check};
 use crate::cluster::jobs::{Job, Outcome, Placement};
 use crate::pipeline::erased::spawn_blocking;
 use crate::{CallContext, Service};
 
-const FILE: &str = "history.json";
 const PERIOD: Duration = Duration::from_millis(250);
 const PEER_TIMEOUT: Duration = Duration::from_millis(800);
 /// Only jobs with at least this period have their successes recorded, and failures this often.
 const JOB_INTERVAL_MS: i64 = 3_600_000;
-
-/// Kind, subject, start, end and term.
-type Stored = Vec<(String, String, i64, i64, u64)>;
 
 impl Service {
     /// The name of the health condition that stops writes through this node. Only the leader knows
@@ -71,6 +72,11 @@ pub(crate) fn job() -> Job {
 #[derive(Default)]
 struct Recorder {
     saved: Option<Timeline>,
+    /// A write of the file that has not finished. The recording goes on while the disk hangs.
+    saving: Option<BoxFuture<'static, io::Result<()>>>,
+    /// The term in which this node led at the previous step.
+    led_term: Option<u64>,
+    stalls: Stalls,
     /// When a leader last responded, or else the recording began.
     contact_ms: i64,
     /// When the previous step read the jobs.
@@ -87,7 +93,7 @@ struct Recorder {
 impl Recorder {
     async fn run(&mut self, service: &Service) -> io::Result<Outcome> {
         let patience = 2 * (service.facts.topology.timing().election_max + PERIOD);
-        let mut pulse = std::mem::take(&mut self.pulse);
+        let (mut pulse, led_term) = (std::mem::take(&mut self.pulse), self.led_term);
         let step = Box::pin(self.step(service));
         let (result, pauses) = pulse.during(PERIOD, patience, step).await;
         let now_ms = service.clock.now_ms();
@@ -95,6 +101,11 @@ impl Recorder {
             let [began_ms, ended_ms] =
                 [pause.start, pause.end].map(|at| now_ms - at.elapsed().as_millis() as i64);
             self.frozen.push(event("stopped", "", began_ms, ended_ms));
+            // Its Raft threads may have gone on, so that nobody took its place.
+            self.frozen.extend(led_term.map(|term| ClusterEvent {
+                term,
+                ..event("outage", LEADER_SILENT, began_ms, ended_ms)
+            }));
         }
         // After any other result, the job may wait for longer than its period.
         if matches!(result, Ok(Outcome::Done)) {
@@ -116,7 +127,7 @@ impl Recorder {
             Some(timeline) => timeline,
             None => {
                 let service = service.clone();
-                spawn_blocking(move || load(&service, began_ms)).await?
+                spawn_blocking(move || file::load(service.stores.directory(), began_ms)).await?
             }
         };
         for pause in self.frozen.drain(..) {
@@ -127,19 +138,45 @@ impl Recorder {
         if !cut_off {
             note_election(&mut timeline, &status, now_ms);
         }
+        note_vacancies(&mut timeline, service, now_ms);
         self.note_work(&mut timeline, service, now_ms);
+        self.led_term = (status.role == Role::Leader).then_some(status.term);
         let mut open = problems(service, &timeline, &status, now_ms);
-        open.extend(cut_off.then(|| event("cut_off", "", self.contact_ms, 0)));
+        // A new cluster that waits for its first leader has not lost one.
+        let has_lost = cut_off && last_election(&timeline).is_some();
+        open.extend(has_lost.then(|| event("cut_off", "", self.contact_ms, 0)));
         open.extend(self.unheard_outage(service, cut_off, now_ms));
+        let (busy, timing) = (
+            service.stores.log.busy_for(),
+            service.facts.topology.timing(),
+        );
+        open.extend(
+            self.stalls
+                .outage(&status, busy, timing.election_max, now_ms),
+        );
+        for outage in open.iter_mut().filter(|it| it.kind == "outage") {
+            outage.term = status.term;
+        }
         timeline.set_open(open, now_ms);
         service.observations().cut_off = cut_off;
         service.observations().history = Some(timeline.clone());
-
-        let changed = (self.saved.take().as_ref() != Some(&timeline)).then(|| timeline.clone());
-        let service = service.clone();
-        spawn_blocking(move || save(&service, changed, now_ms)).await??;
-        self.saved = Some(timeline);
+        self.save(service, timeline, now_ms).await?;
         Ok(Outcome::Done)
+    }
+
+    async fn save(&mut self, service: &Service, timeline: Timeline, now_ms: i64) -> io::Result<()> {
+        let saving = self.saving.get_or_insert_with(|| {
+            let before = self.saved.replace(timeline.clone());
+            let changed = (before.as_ref() != Some(&timeline)).then_some(timeline);
+            let directory = service.stores.directory().to_owned();
+            let saved = spawn_blocking(move || file::save(&directory, changed, now_ms));
+            Box::pin(async { saved.await? })
+        });
+        let Ok(result) = tokio::time::timeout(PERIOD, saving).await else {
+            return Ok(());
+        };
+        self.saving = None;
+        result.inspect_err(|_| self.saved = None)
     }
 
     /// Whether no leader responds. A stale node asks, because it may only be catching up.
@@ -219,6 +256,18 @@ fn note_election(timeline: &mut Timeline, status: &Status, now_ms: i64) {
     }
 }
 
+fn note_vacancies(timeline: &mut Timeline, service: &Service, now_ms: i64) {
+    let (vacancies, now) = (
+        service.consensus.take_vacancies(),
+        service.consensus.boot_time(),
+    );
+    for vacancy in vacancies {
+        let [began_ms, ended_ms] = [vacancy.start, vacancy.end]
+            .map(|at| now_ms - now.saturating_sub(at).as_millis() as i64);
+        timeline.add(event("leaderless", "", began_ms, ended_ms));
+    }
+}
+
 /// The health conditions that hold now and, on a leader, the members that do not respond.
 fn problems(
     service: &Service,
@@ -268,45 +317,6 @@ fn problems(
     open
 }
 
-/// Reads the file, and adds the period for which the node did not run. Blocks.
-fn load(service: &Service, now_ms: i64) -> Timeline {
-    let directory = service.stores.directory();
-    let stored = Setting::<Stored>::at(directory, FILE)
-        .read()
-        .unwrap_or_else(|error| {
-            tracing::warn!(%error, "cannot read the cluster history; starting a new one");
-            Vec::new()
-        });
-    let events = stored
-        .into_iter()
-        .map(|(kind, subject, began, ended, term)| ClusterEvent {
-            term,
-            ..event(&kind, &subject, began, ended)
-        });
-    let mut timeline = Timeline(events.collect());
-    // Without the file, the node has not run before.
-    if let Ok(modified) = fs::metadata(directory.join(FILE)).and_then(|it| it.modified())
-        && let Ok(alive) = modified.duration_since(UNIX_EPOCH)
-    {
-        let alive_ms = now_ms.min(alive.as_millis() as i64);
-        timeline.set_open(Vec::new(), alive_ms);
-        timeline.add(event("stopped", "", alive_ms, now_ms));
-    }
-    timeline
-}
-
-fn save(service: &Service, changed: Option<Timeline>, now_ms: i64) -> io::Result<()> {
-    let directory = service.stores.directory();
-    if let Some(Timeline(events)) = changed {
-        let rows = events
-            .into_iter()
-            .map(|it| (it.kind, it.subject, it.began_ms, it.ended_ms, it.term));
-        Setting::<Stored>::at(directory, FILE).write(&rows.collect())?;
-    }
-    let now = UNIX_EPOCH + Duration::from_millis(now_ms.unsigned_abs());
-    fs::File::open(directory.join(FILE))?.set_modified(now)
-}
-
 /// This node's events, newest first. A voter adds those of the other voters, which do not accept
 /// an operator's call from a learner.
 pub(super) async fn list(service: &Service, context: &CallContext) -> Vec<ClusterEvent> {
@@ -343,7 +353,8 @@ pub(super) async fn list(service: &Service, context: &CallContext) -> Vec<Cluste
             let overview = reply.answer.and_then(GetOverviewRequest::response);
             events.extend(overview.unwrap_or_default().events);
         }
-        events.extend(outages(&events, voters));
+        let election_max = service.facts.topology.timing().election_max;
+        events = with_outages(events, voters, election_max);
     }
     events.sort_by_key(|it| Reverse(it.began_ms));
     events

@@ -1,4 +1,4 @@
-//! A bounded list of cluster events, and the outages that follow from several nodes' lists.
+//! A bounded list of cluster events.
 
 use banyan_wire::v1::ClusterEvent;
 
@@ -58,66 +58,9 @@ impl Timeline {
     }
 }
 
-/// The periods in which too many voters were stopped or without a leader to leave a majority.
-pub(super) fn outages(events: &[ClusterEvent], voters: usize) -> Vec<ClusterEvent> {
-    let lost = Vec::from_iter(
-        events
-            .iter()
-            .filter(|it| matches!(&*it.kind, "stopped" | "cut_off")),
-    );
-    let mut times = Vec::from_iter(lost.iter().flat_map(|it| [it.began_ms, it.ended_ms]));
-    times.sort_unstable();
-    let mut found = Timeline::default();
-    for time in times {
-        let then = lost
-            .iter()
-            .filter(|it| it.began_ms <= time && (it.ended_ms == 0 || time < it.ended_ms));
-        let nodes = std::collections::BTreeSet::from_iter(then.map(|it| &it.node));
-        let outage = (nodes.len() * 2 >= voters).then(|| event("outage", "no_quorum", time, 0));
-        found.set_open(Vec::from_iter(outage), time);
-    }
-    found.0
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn periods(events: &[(&str, &str, i64, i64)], voters: usize) -> Vec<(i64, i64)> {
-        let events = events
-            .iter()
-            .map(|&(node, kind, began, ended)| ClusterEvent {
-                node: node.into(),
-                ..event(kind, "", began, ended)
-            });
-        Vec::from_iter(
-            outages(&Vec::from_iter(events), voters)
-                .iter()
-                .map(|it| (it.began_ms, it.ended_ms)),
-        )
-    }
-
-    #[test]
-    fn only_the_loss_of_a_majority_is_an_outage() {
-        let rolling = [
-            ("a", "stopped", 1, 5),
-            ("a", "cut_off", 4, 6),
-            ("b", "stopped", 6, 9),
-        ];
-        assert_eq!(periods(&rolling, 3), []);
-        let killed = [
-            ("a", "stopped", 1, 5),
-            ("a", "cut_off", 5, 9),
-            ("b", "stopped", 2, 8),
-            ("c", "stopped", 3, 20),
-        ];
-        assert_eq!(periods(&killed, 3), [(2, 9)]);
-        assert_eq!(periods(&killed, 5), [(3, 8)]);
-        assert_eq!(
-            periods(&[("a", "cut_off", 4, 0), ("b", "cut_off", 5, 0)], 4),
-            [(5, 0)]
-        );
-    }
 
     #[test]
     fn frequent_events_do_not_displace_an_outage() {
