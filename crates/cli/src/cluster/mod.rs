@@ -11,6 +11,7 @@ pub(super) mod init;
 pub(crate) mod job;
 pub(crate) mod key;
 pub(crate) mod leader;
+pub(super) mod links;
 pub(crate) mod member;
 mod observe;
 mod outlook;
@@ -57,6 +58,10 @@ pub(crate) enum Command {
     Check,
     /// Write one archive of every node's status, versions, configuration, metrics and recent logs
     Report(report::Report),
+    /// Cut a site of a local cluster off from the others, for 15 minutes or until `cluster heal`
+    Cut(links::Cut),
+    /// Reconnect all sites of a local cluster
+    Heal(links::Heal),
     /// Stop the nodes started by `cluster up`, keeping their data
     Down(Down),
 }
@@ -122,6 +127,8 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         Command::Status => status::run(global).await,
         Command::Check => check::run(global).await,
         Command::Report(arguments) => Box::pin(report::run(global, &arguments)).await,
+        Command::Cut(cut) => Box::pin(cut.run(global)).await,
+        Command::Heal(heal) => Box::pin(heal.run(global)).await,
         Command::Down(down) => stop(global, &down).await,
     }
 }
@@ -341,15 +348,20 @@ pub(super) struct Stopped {
     killed: Vec<String>,
 }
 
-async fn stop(global: &Global, down: &Down) -> Result<Exit, Failure> {
+/// The cluster that `cluster up` has started in a directory.
+fn attach(directory: &Path) -> Result<LocalCluster, Failure> {
     // Attaching would make the directory; a mistyped one must not come into being.
-    if !down.dir.is_dir() {
+    if !directory.is_dir() {
         return Err(Failure::new(
             Exit::NotFound,
-            format!("{} is not a directory", down.dir.display()),
+            format!("{} is not a directory", directory.display()),
         ));
     }
-    let mut cluster = LocalCluster::attach(&down.dir).map_err(|error| cluster_failure(&error))?;
+    LocalCluster::attach(directory).map_err(|error| cluster_failure(&error))
+}
+
+async fn stop(global: &Global, down: &Down) -> Result<Exit, Failure> {
+    let mut cluster = attach(&down.dir)?;
     // A drill would start the nodes again.
     let _custody = match down.dry_run {
         true => None,

@@ -171,6 +171,8 @@ def adopted():
     assert drill["passed"] and drill["absent"] == ["n5"], drill
     assert drill["drill"]["rto_ms"] <= drill["drill"]["longest_pause_ms"]
     assert banyan("drill verify")["passed"]
+    drill = banyan("drill run site-silent --clients 2")
+    assert drill["passed"] and drill["absent"] == ["n5"], drill
 
     step("the report has every node that is online, and no secret or name")
     report = banyan("cluster report --out report.zip", 8)

@@ -8,7 +8,17 @@ use crate::desk::Desk;
 
 const PAGE: &str = include_str!("../../../../docs/start/tutorial.md");
 /// Repeated until they match, because a reader types more slowly than the replicas catch up.
-const READS: [&str; 3] = [" cluster status", " person find", " digest"];
+const READS: [&str; 5] = [
+    " cluster status",
+    " person find",
+    " digest",
+    " outbox list",
+    " outbox status",
+];
+/// A busy machine must not miss an objective. The drill's other checks stay as they are.
+const OBJECTIVES: &str = "\n[objectives]\nwrite_pause_ms = 600000\n";
+/// The import and three births.
+const PERSONS: u64 = 1_003;
 const WITHIN: Duration = Duration::from_secs(120);
 
 /// Stops the nodes, which outlive `cluster up`. A failed test keeps their logs.
@@ -26,10 +36,13 @@ impl Drop for Cleanup<'_> {
 #[tokio::test]
 async fn the_commands_print_what_the_page_shows() {
     let folder = tempfile::tempdir().unwrap().keep();
+    let topology = folder.join("local.toml");
+    let local = include_str!("../../../../cluster/local.toml");
+    std::fs::write(&topology, format!("{local}{OBJECTIVES}")).unwrap();
     // `cluster up` would write the same files, but with ports that another cluster may hold.
     let options = Options {
         ports: PortPolicy::Free,
-        ..Options::new("builtin:local", folder.join("target/demo"))
+        ..Options::new(topology, folder.join("target/demo"))
     };
     let contexts = LocalCluster::prepare(&options).unwrap().layout().contexts();
     let desk = Desk { folder, contexts };
@@ -39,6 +52,9 @@ async fn the_commands_print_what_the_page_shows() {
     assert!(session.starts_with("\n$ banyan cluster up\n"), "{session}");
     for step in session.split("\n$ ").skip(1) {
         let (command, shown) = step.split_once('\n').unwrap_or((step, ""));
+        if command == "banyan cluster down" {
+            assert_eq!(desk.persons(), PERSONS);
+        }
         let run = || {
             let said = desk.types(&format!("unset BANYAN_CONTEXTS; {command}"));
             if said.code == Some(0) && shows(shown, &said.out) {
