@@ -265,7 +265,8 @@ process() { grep -lsz -- "$cluster/[n]odes/$2/node.toml" /proc/[0-9]*/cmdline | 
 case $1 in
 start) setsid banyand --config "$config" </dev/null >>"$cluster/nodes/$2/banyand.log" 2>&1 & ;;
 stop) kill $(process "$@") && while process "$@" >/dev/null; do sleep 0.1; done ;;
-kill) kill -KILL $(process "$@") ;;
+# A dying process loses its command line before it closes its ports.
+kill) id=$(process "$@") && kill -KILL $id && while ls -l /proc/$id/task/*/fd 2>/dev/null | grep -q socket; do sleep 0.1; done ;;
 freeze) kill -STOP $(process "$@") ;;
 runs) process "$@" >/dev/null ;;
 esac
