@@ -72,7 +72,7 @@ pub(crate) struct Journey<'a> {
     /// The endpoint that last named a leader.
     referrer: Option<usize>,
     /// The endpoint that answered while the last one was silent.
-    substitute: Option<Target>,
+    substitute: Option<Box<Target>>,
     /// The latest error from a node, which says more than a later failure to connect.
     reported: Option<Trouble>,
     /// Writes are forwarded by the nodes that are called.
@@ -261,7 +261,7 @@ impl<'a> Journey<'a> {
         if can_move && liveness.is_silent() {
             let within = self.shared.options.connect_timeout.min(self.left() / 2);
             let other = Box::pin(first_to_answer(self.shared, &self.route, self.here));
-            self.substitute = timeout(within, other).await.ok().flatten();
+            self.substitute = timeout(within, other).await.ok().flatten().map(Box::new);
             if self.substitute.is_some() {
                 return Err(Trouble {
                     next: Next::Other(None),
@@ -281,7 +281,7 @@ impl<'a> Journey<'a> {
             biased;
             result = &mut answer => result,
             other = substitute(self.shared, &self.route, self.here), if is_watched => {
-                self.substitute = Some(other);
+                self.substitute = Some(Box::new(other));
                 if self.can_abandon() && liveness.progress.has_received() {
                     return Err(Trouble::silence(started.elapsed()));
                 }
