@@ -152,6 +152,14 @@ impl Agent {
         }
     }
 
+    /// Secrets that the keys of the repository in use give for another purpose, the current one
+    /// first. There are none until the repository has been opened.
+    pub fn secrets_for(&self, purpose: &str) -> Vec<Vec<u8>> {
+        let known = self.known();
+        let opened = known.repository.as_ref();
+        opened.map_or_default(|(repository, _)| repository.store.keys().secrets_for(purpose))
+    }
+
     fn known(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }

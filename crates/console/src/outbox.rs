@@ -2,6 +2,7 @@
 
 mod item;
 mod list;
+mod nodes;
 mod review;
 
 use axum::Router;

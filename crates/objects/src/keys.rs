@@ -134,6 +134,16 @@ impl Keys {
         Ok(data)
     }
 
+    /// Derives a secret for another purpose from each key, the current one first.
+    #[must_use]
+    pub fn secrets_for(&self, purpose: &str) -> Vec<Vec<u8>> {
+        let derive = |key: &Key| {
+            let mac = hmac::Key::new(hmac::HMAC_SHA256, &key.secret);
+            hmac::sign(&mac, purpose.as_bytes()).as_ref().to_vec()
+        };
+        self.0.iter().map(derive).collect()
+    }
+
     /// Names all keys without revealing them, the current one first.
     #[must_use]
     pub fn ids(&self) -> Vec<String> {

@@ -12,7 +12,7 @@ use crate::{Error, Item, Outbox, Store, vouch};
 /// The most items in one batch.
 pub const BATCH_ITEMS_MAX: usize = 500;
 /// A batch ends once it has reached this size.
-const BATCH_BYTES: usize = 1 << 20;
+pub(crate) const BATCH_BYTES: usize = 1 << 20;
 /// How often one birth is sent to find out whether a spent quota has been renewed.
 pub(crate) const QUOTA_PROBE_MS: u64 = 10_000;
 
@@ -27,11 +27,15 @@ impl Batch {
     /// The message for the leader. The caller sets its timeout.
     #[must_use]
     pub fn request(&self) -> VouchRequest {
-        let items = self.items.iter().map(|it| it.stored.vouched.clone());
-        VouchRequest {
-            items: items.map(Option::unwrap_or_default).collect(),
-            ..VouchRequest::default()
-        }
+        request_for(&self.items)
+    }
+}
+
+pub(crate) fn request_for<'a>(items: impl IntoIterator<Item = &'a Item>) -> VouchRequest {
+    let items = items.into_iter().map(|it| it.stored.vouched.clone());
+    VouchRequest {
+        items: items.map(Option::unwrap_or_default).collect(),
+        ..VouchRequest::default()
     }
 }
 
@@ -93,6 +97,11 @@ impl<S: Store> Outbox<S> {
         }
         let (mut changed, mut decided, mut spent) = (Vec::new(), 0, Vec::new());
         for (mut item, result) in batch.items.into_iter().zip(results) {
+            // It may have been exported, or handed over, while the batch was in flight.
+            let Some(entry) = self.index.entry(item.stored.sequence) else {
+                continue;
+            };
+            item.stored.exported = entry.exported;
             match result.state() {
                 OutboxState::Unspecified => {}
                 OutboxState::Waiting => {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::indexes::{Term, book_year};
 use banyan_domain::outbox::Tracking;
 use banyan_domain::{AreaCode, CalendarDate, Command, PersonRef, Pin, Timestamp};
+use banyan_wire::record::outbox::is_open;
 use banyan_wire::v1::{OutboxState, OutboxStatus};
 
 use crate::Item;
@@ -54,6 +55,9 @@ pub(crate) struct Entry {
     pub(crate) area: AreaCode,
     pub(crate) needs_quota: bool,
     pub(crate) tracking: Tracking,
+    pub(crate) is_open: bool,
+    pub(crate) exported: bool,
+    held_for: u64,
     intake: Timestamp,
     /// Set while the item waits.
     event: Option<Box<Event>>,
@@ -63,6 +67,7 @@ pub(crate) struct Entry {
 /// The open items of one area.
 #[derive(Default)]
 struct Open {
+    all: BTreeSet<(Timestamp, u64)>,
     waiting: BTreeSet<(Timestamp, u64)>,
     needs_review: BTreeSet<u64>,
 }
@@ -76,6 +81,8 @@ pub(crate) struct Index {
     stays: BTreeSet<(Stay, u64)>,
     areas: BTreeMap<AreaCode, Open>,
     pending: BTreeSet<u64>,
+    /// Imported items: the node whose file had them, and their sequence numbers here.
+    held: BTreeSet<(u64, u64)>,
     last: u64,
 }
 
@@ -88,19 +95,29 @@ impl Index {
             area: item.area(),
             needs_quota: item.needs_quota(),
             tracking,
+            is_open: is_open(&item.stored),
+            exported: item.stored.exported,
+            held_for: item.stored.held_for,
             intake: item.queued.intake,
             event: None,
             stay: stay_of(item),
         };
         let open = self.areas.entry(entry.area).or_default();
+        open.all
+            .extend(entry.is_open.then_some((entry.intake, sequence)));
         if entry.state == OutboxState::Waiting {
             open.waiting.insert((entry.intake, sequence));
+        } else if entry.state == OutboxState::NeedsReview {
+            open.needs_review.insert(sequence);
+        }
+        if item.awaits_effect() {
             let event = Event::of(item);
             self.events.insert(event.clone(), sequence);
             self.stays.extend(entry.stay.map(|it| (it, sequence)));
             entry.event = Some(Box::new(event));
-        } else if entry.state == OutboxState::NeedsReview {
-            open.needs_review.insert(sequence);
+        }
+        if entry.held_for != 0 {
+            self.held.insert((entry.held_for, sequence));
         }
         if item.is_pending() {
             self.pending.insert(sequence);
@@ -116,6 +133,7 @@ impl Index {
         };
         self.sequences.remove(&entry.tracking);
         self.pending.remove(&sequence);
+        self.held.remove(&(entry.held_for, sequence));
         if let Some(event) = entry.event {
             self.events.remove(&event);
         }
@@ -123,6 +141,7 @@ impl Index {
             self.stays.remove(&(stay, sequence));
         }
         if let Some(open) = self.areas.get_mut(&entry.area) {
+            open.all.remove(&(entry.intake, sequence));
             open.waiting.remove(&(entry.intake, sequence));
             open.needs_review.remove(&sequence);
         }
@@ -134,6 +153,21 @@ impl Index {
 
     pub(crate) fn sequence(&self, tracking: Tracking) -> Option<u64> {
         self.sequences.get(&tracking).copied()
+    }
+
+    pub(crate) fn entry(&self, sequence: u64) -> Option<&Entry> {
+        self.entries.get(&sequence)
+    }
+
+    /// The sequence numbers of the items that are held for a node.
+    pub(crate) fn held_for(&self, node: u64) -> impl Iterator<Item = u64> {
+        let held = self.held.range((node, 0)..=(node, u64::MAX));
+        held.map(|(_, sequence)| *sequence)
+    }
+
+    fn held_nodes(&self) -> Vec<u64> {
+        let first_from = |node: u64| self.held.range((node, 0)..).next().map(|(node, _)| *node);
+        std::iter::successors(first_from(0), |node| first_from(node.checked_add(1)?)).collect()
     }
 
     /// The waiting item that records the same event as `item`.
@@ -170,11 +204,15 @@ impl Index {
             waiting: open.waiting.len() as u64,
             needs_review: open.needs_review.len() as u64,
             oldest: open.waiting.first().map(|(intake, _)| *intake),
+            open: open.all.len() as u64,
+            oldest_open: open.all.first().map(|(intake, _)| *intake),
         });
         Summary {
             areas: counts.collect(),
             has_pending: !self.pending.is_empty(),
             limit: limit as u64,
+            held_for: self.held_nodes(),
+            adoptions: 0,
         }
     }
 }
@@ -185,6 +223,8 @@ struct Counts {
     waiting: u64,
     needs_review: u64,
     oldest: Option<Timestamp>,
+    open: u64,
+    oldest_open: Option<Timestamp>,
 }
 
 /// A copy of the counts, which can be read while the outbox is busy syncing.
@@ -193,6 +233,10 @@ pub struct Summary {
     areas: Vec<Counts>,
     pub(crate) has_pending: bool,
     limit: u64,
+    /// The nodes for which this one holds imported items.
+    pub held_for: Vec<u64>,
+    /// How often items have been adopted since the outbox was opened.
+    pub adoptions: u64,
 }
 
 impl Summary {
@@ -200,7 +244,10 @@ impl Summary {
     pub fn status(&self, visible: impl Fn(AreaCode) -> bool) -> OutboxStatus {
         let areas = Vec::from_iter(self.areas.iter().filter(|it| visible(it.area)));
         let oldest = areas.iter().filter_map(|it| it.oldest).min();
+        let oldest_open = areas.iter().filter_map(|it| it.oldest_open).min();
         OutboxStatus {
+            open: areas.iter().map(|it| it.open).sum(),
+            oldest_open_ms: oldest_open.map_or(0, Timestamp::get),
             waiting: areas.iter().map(|it| it.waiting).sum(),
             needs_review: areas.iter().map(|it| it.needs_review).sum(),
             oldest_waiting_ms: oldest.map_or(0, Timestamp::get),

@@ -5,6 +5,7 @@ use banyan_domain::{
     Actor, AreaCode, CalendarDate, Command, Envelope, IdempotencyKey, PersonId, Reason, Timestamp,
     View, ViewFault,
 };
+use banyan_seeded_bugs::{SeededBug, planted};
 use banyan_wire::command::{command_to_wire, envelope_from_wire, envelope_to_wire};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::{StoredOutboxItem, VouchResult, VouchedItem};
@@ -76,7 +77,9 @@ impl Item {
         Ok(item)
     }
 
-    pub(crate) fn parse(stored: StoredOutboxItem) -> Option<Self> {
+    /// Returns `None` if an outbox could not have stored this.
+    #[must_use]
+    pub fn parse(stored: StoredOutboxItem) -> Option<Self> {
         let mut envelope = envelope_from_wire(stored.vouched.as_ref()?.envelope.as_ref()?).ok()?;
         let queued = envelope.command.queued()?.clone();
         envelope.command = queued.command.clone();
@@ -142,6 +145,7 @@ impl Item {
             attempt: self.queued.attempt,
             reviewed_by: reviewer.unwrap_or_default().to_owned(),
             maybe_sent: self.stored.maybe_sent,
+            exported: self.stored.exported,
             ..v1::OutboxItem::default()
         }
     }
@@ -172,10 +176,14 @@ impl Item {
         self.state() == OutboxState::Waiting || self.stored.withdrawal_pending
     }
 
+    /// Whether it waits to be executed, rather than to be withdrawn.
+    pub(crate) fn awaits_effect(&self) -> bool {
+        self.state() == OutboxState::Waiting && !self.stored.withdrawal_pending
+    }
+
     /// Whether sending it counts against the daily quota.
     pub(crate) fn needs_quota(&self) -> bool {
-        self.state() == OutboxState::Waiting
-            && matches!(self.envelope.command, Command::RegisterBirth(_))
+        self.awaits_effect() && matches!(self.envelope.command, Command::RegisterBirth(_))
     }
 
     pub(crate) fn retry(
@@ -205,9 +213,14 @@ impl Item {
         }
         let now = reviewer.now;
         self.review(reviewer, Some(Hold::Withdrawn))?;
-        self.stored.set_state(OutboxState::Withdrawn);
+        // A file may reach the centre first, so only the centre can tell which of the two counts.
+        if self.stored.exported && !planted(SeededBug::ExportedItemWithdrawn) {
+            self.stored.set_reason(OutboxReason::WithdrawalRequested);
+        } else {
+            self.stored.set_state(OutboxState::Withdrawn);
+            self.stored.settled_ms = now.get();
+        }
         self.stored.withdrawal_pending = true;
-        self.stored.settled_ms = now.get();
         self.stored.note = reason.as_str().to_owned();
         Ok(())
     }
@@ -224,9 +237,11 @@ impl Item {
             result = vouch::refused(ErrorDetail::rejected(rejected.clone()));
         }
         // A withdrawal that the leader refuses to record stands, or it could never leave review.
-        if !stored.withdrawal_pending || result.outcome.is_some() {
-            (stored.state, stored.reason) = (result.state, result.reason);
+        if stored.withdrawal_pending && result.outcome.is_none() {
+            result.set_state(OutboxState::Withdrawn);
+            result.set_reason(OutboxReason::Unspecified);
         }
+        (stored.state, stored.reason) = (result.state, result.reason);
         stored.settled_ms = result.outcome.as_ref().map_or(now.get(), |it| it.time_ms);
         (stored.outcome, stored.error) = (result.outcome, result.error);
         (stored.maybe_sent, stored.withdrawal_pending) = (false, false);
@@ -245,6 +260,8 @@ impl Item {
         let envelope = self.queued.clone().wrap(self.envelope.clone());
         self.stored = StoredOutboxItem {
             sequence: self.stored.sequence,
+            exported: self.stored.exported,
+            held_for: self.stored.held_for,
             discarded_pins: std::mem::take(&mut self.stored.discarded_pins),
             state: OutboxState::Waiting.into(),
             vouched: Some(VouchedItem {

@@ -36,6 +36,11 @@ impl MemoryStore {
         contents.failure = Some((contents.writes + successes + 1, failure));
     }
 
+    /// Loses every item, as a new disk does.
+    pub fn erase(&self) {
+        self.contents().items.clear();
+    }
+
     /// The number of writes attempted.
     #[must_use]
     pub fn writes(&self) -> u64 {

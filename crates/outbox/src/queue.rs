@@ -26,6 +26,9 @@ pub struct Outbox<S> {
     pub(crate) paused: BTreeMap<AreaCode, Timestamp>,
     /// The number of the latest batch.
     pub(crate) batch: u64,
+    pub(crate) adoptions: u64,
+    /// The lowest sequence number written since [`Self::take_changed`].
+    pub(crate) changed: Option<u64>,
 }
 
 impl<S: Store> Outbox<S> {
@@ -38,6 +41,8 @@ impl<S: Store> Outbox<S> {
             unfinished: None,
             paused: BTreeMap::new(),
             batch: 0,
+            adoptions: 0,
+            changed: None,
         };
         let mut page = outbox.page(0)?;
         while let Some(last) = page.last() {
@@ -55,6 +60,7 @@ impl<S: Store> Outbox<S> {
     pub fn summary(&self) -> Summary {
         let mut summary = self.index.summary(self.limit);
         summary.has_pending |= self.unfinished.is_some();
+        summary.adoptions = self.adoptions;
         summary
     }
 
@@ -150,7 +156,8 @@ impl<S: Store> Outbox<S> {
         self.save(item)
     }
 
-    /// Withdraws an item that is unsent or needs review. A repeated request changes nothing.
+    /// Withdraws an item that is unsent or needs review, or asks the centre to if it was exported.
+    /// A repeated request changes nothing.
     pub fn withdraw(
         &mut self,
         tracking: Tracking,
@@ -159,7 +166,7 @@ impl<S: Store> Outbox<S> {
     ) -> Result<Item, Error<S::Error>> {
         self.finish_write()?;
         let mut item = self.get(tracking)?.ok_or(Refusal::NotFound)?;
-        if item.state() == OutboxState::Withdrawn {
+        if item.state() == OutboxState::Withdrawn || item.stored.withdrawal_pending {
             return Ok(item);
         }
         item.withdraw(reviewer, reason)?;
@@ -215,6 +222,8 @@ impl<S: Store> Outbox<S> {
         if put.is_empty() && delete.is_empty() {
             return Ok(());
         }
+        let written = put.iter().map(|item| item.stored.sequence);
+        self.changed = written.chain(self.changed).min();
         // First, so that the index never names an item that the store lacks.
         delete.iter().for_each(|it| self.index.remove(*it));
         self.unfinished = Some((put, delete));

@@ -14,7 +14,8 @@ pub const RETENTION_MS: i64 = 90 * 86_400_000;
 
 impl<S: Store> Outbox<S> {
     /// Checks one page of items, and returns the `after` of the next page. `view` must follow a
-    /// linearizable barrier that began after the last [`Self::settle`], or lag would look like loss.
+    /// linearizable barrier that began after the last [`Self::settle`] and [`Self::adopt`], or lag
+    /// would look like loss.
     pub fn reconcile(
         &mut self,
         view: &impl View,
@@ -44,7 +45,11 @@ fn is_final(state: OutboxState) -> bool {
 }
 
 /// Brings an item in line with its receipt. Returns whether it changed.
-fn correct(item: &mut Item, view: &impl View, now: Timestamp) -> Result<bool, ViewFault> {
+pub(crate) fn correct(
+    item: &mut Item,
+    view: &impl View,
+    now: Timestamp,
+) -> Result<bool, ViewFault> {
     let outcome = item.receipt(view)?.map(|it| it.outcome(view)).transpose()?;
     let result = outcome.as_ref().map(vouch::decided);
     let place = |it: &Option<v1::Outcome>| it.as_ref().map(|it| (it.term, it.position));

@@ -7,7 +7,7 @@ use banyan_domain::{
 };
 use banyan_wire::command::{command_from_wire, fingerprint};
 use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::{VouchReply, VouchResult};
+use banyan_wire::internal_v1::{VouchReply, VouchRequest, VouchResult};
 use banyan_wire::v1::OutboxState::{Accepted, NeedsReview, Waiting, Withdrawn};
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState, command::Kind};
 use bytes::Bytes;
@@ -16,6 +16,7 @@ use crate::*;
 
 mod crashes;
 mod delivery;
+mod files;
 mod intake;
 mod review;
 
@@ -170,7 +171,11 @@ impl World {
     }
 
     fn decide(&mut self, batch: &Batch) -> VouchReply {
-        let results = batch.request().items.into_iter().map(|item| {
+        self.vouch(batch.request())
+    }
+
+    fn vouch(&mut self, request: VouchRequest) -> VouchReply {
+        let results = request.items.into_iter().map(|item| {
             let mut envelope = vouch::admit(&item, self.serial).unwrap();
             if self.suspended {
                 vouch::hold(&mut envelope, Hold::OfficerSuspended);

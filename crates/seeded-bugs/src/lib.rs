@@ -135,6 +135,8 @@ pub enum SeededBug {
     DivergenceIgnored,
     /// After a restart, an outbox treats the items that were in flight as delivered.
     SentItemForgotten,
+    /// An exported item is withdrawn without the centre, although a file may still deliver it.
+    ExportedItemWithdrawn,
 }
 
 #[cfg(feature = "seeded-bugs")]

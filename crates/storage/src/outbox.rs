@@ -14,7 +14,8 @@ use std::{fmt, io};
 use banyan_domain::FeatureLevel;
 use banyan_io::durable;
 use banyan_wire::compiled::{Compiled, Reader};
-use banyan_wire::record::outbox::{OutboxState, StoredOutboxItem};
+use banyan_wire::record::outbox::StoredOutboxItem;
+pub use banyan_wire::record::outbox::is_open;
 use rocksdb::{
     DB, DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, Options, WriteBatch, WriteOptions,
 };
@@ -35,13 +36,6 @@ pub(crate) const WATERMARK: &str = "outbox.watermark";
 const WRITES: u64 = 0;
 /// Stored checksums hold this kind. The prefix of the keys tells these values from the journal's.
 const KIND: Kind = Kind::JournalRecord;
-
-/// Whether an item is waiting, needs review, or has a withdrawal to deliver.
-#[must_use]
-pub fn is_open(item: &StoredOutboxItem) -> bool {
-    item.withdrawal_pending
-        || !matches!(item.state(), OutboxState::Accepted | OutboxState::Withdrawn)
-}
 
 /// The store. Cheap to clone. Any fault stops the node.
 #[derive(Clone)]

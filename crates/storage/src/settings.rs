@@ -59,8 +59,16 @@ pub fn drill_full_until(directory: &Path) -> Setting<i64> {
 
 /// The file in which a node keeps the revocations that it enforces. A restore leaves it in place.
 pub(crate) const REVOCATIONS: &str = "revocations.json";
+/// The file with the voters' public keys for outbox files. A restore leaves it in place too.
+pub(crate) const OUTBOX_KEYS: &str = "outbox-keys.json";
 
 impl Stores {
+    /// The keys to which this node encrypts an exported outbox, by voter.
+    #[must_use]
+    pub fn outbox_keys<T>(&self) -> Setting<T> {
+        Setting(self.directory.join(OUTBOX_KEYS), PhantomData)
+    }
+
     /// The revocations that this node has learned, which its state may not have yet.
     #[must_use]
     pub fn revocations<T>(&self) -> Setting<T> {

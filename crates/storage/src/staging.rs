@@ -210,7 +210,12 @@ fn content(directory: &Path) -> io::Result<Vec<OsString>> {
         let text = name.to_string_lossy();
         if !matches!(
             &*text,
-            "lock" | "lost+found" | STAGED | crate::ballast::FILE | crate::settings::REVOCATIONS
+            "lock"
+                | "lost+found"
+                | STAGED
+                | crate::ballast::FILE
+                | crate::settings::REVOCATIONS
+                | crate::settings::OUTBOX_KEYS
         ) && !text.starts_with(REPLACED)
         {
             names.push(name);

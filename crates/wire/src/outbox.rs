@@ -1,5 +1,7 @@
 //! The state of a queued command, as any node can tell it from the replicated state.
 
+pub mod file;
+
 use banyan_domain::outbox::{Hold, Receipt, Tracking};
 use banyan_domain::{Accepted, Outcome, Rejection, View, ViewFault};
 
@@ -23,6 +25,14 @@ pub fn state_of(outcome: &Outcome) -> (State, Reason) {
         Err(_) => Reason::Rejected,
     };
     (State::NeedsReview, reason)
+}
+
+impl v1::OutboxItem {
+    /// Whether its office has withdrawn it, or has asked the centre to.
+    #[must_use]
+    pub fn is_given_up(&self) -> bool {
+        self.state() == State::Withdrawn || self.reason() == Reason::WithdrawalRequested
+    }
 }
 
 /// The unredacted item that a receipt describes, with the person's current PIN.

@@ -1,7 +1,8 @@
 //! Provincial offices that queue commands in the real outbox.
 //!
 //! An office runs in its node's process, so it shares the node's crashes, pauses, partitions and
-//! clock. Another node adopts its store if that one is lost or removed.
+//! clock. Another node adopts its store if that one is lost or removed. Sometimes the store is
+//! lost too, and only the exported files remain.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -10,7 +11,8 @@ use std::{
 
 use banyan_domain::{FeatureLevel, View as _};
 use banyan_outbox::{Error, MemoryStore, Outbox, WriteFailure};
-use futures::future::{abortable, try_join};
+use futures::FutureExt as _;
+use futures::future::{abortable, join, try_join};
 use openraft_rt::AsyncRuntime as _;
 
 use super::{Book, Client};
@@ -24,8 +26,10 @@ use crate::sim::{
 
 mod counter;
 mod drain;
+mod files;
 mod ledger;
 
+use files::Files;
 use ledger::Ledger;
 
 const SITES: [&str; 2] = ["nghe-an", "bac-ninh"];
@@ -54,9 +58,14 @@ impl Offices {
             site,
             store: MemoryStore::default(),
             ledger: Arc::clone(&ledger),
+            files: Arc::default(),
             until,
         });
-        let start = |it: Office| (it.clone(), outside(it.supervise(seed, known.clone())));
+        let start = |office: Office| {
+            let courier = office.clone().carry_files(office.client(seed, known));
+            let both = join(office.clone().supervise(seed, known.clone()), courier);
+            (office, outside(Box::pin(both.map(drop))))
+        };
         Self(offices.map(start).collect())
     }
 
@@ -85,6 +94,7 @@ struct Office {
     site: &'static str,
     store: MemoryStore,
     ledger: Arc<Mutex<Ledger>>,
+    files: Arc<Mutex<Files>>,
     until: Duration,
 }
 
@@ -98,15 +108,13 @@ struct Process<'a> {
 impl Office {
     /// Restarts the office until it has closed and has nothing left to send.
     async fn supervise(self, seed: u64, known: Book) {
-        while now() < self.until || self.open().is_ok_and(|it| it.summary().has_pending()) {
+        while self.has_work() || self.open().is_ok_and(|it| it.summary().has_pending()) {
             Simulated::sleep(POLL).await;
             let Some(node) = self.node() else {
                 continue;
             };
-            let clients = [(); 2].map(|()| {
-                let number = CLIENTS_FROM + lock(&self.ledger).next_client();
-                Client::new(self.nation.clone(), seed, number, known.clone())
-            });
+            let mut clients = [(); 2].map(|()| self.client(seed, &known));
+            self.maybe_lose_disk(&mut clients[0]);
             let (office, host) = (Arc::new(self.clone()), Arc::clone(&node));
             let alive = Arc::downgrade(&office);
             let (process, handle) = abortable(async move {
@@ -118,6 +126,11 @@ impl Office {
             }
             handle.abort();
         }
+    }
+
+    fn client(&self, seed: u64, known: &Book) -> Client {
+        let number = CLIENTS_FROM + lock(&self.ledger).next_client();
+        Client::new(self.nation.clone(), seed, number, known.clone())
     }
 
     fn is_removed(&self, node: &Node) -> bool {
@@ -173,6 +186,7 @@ impl Office {
                 result => next = result?,
             }
         }
+        self.check_exported();
         for item in self.audit(&outbox)? {
             self.check_final(&item, &state.view())?;
         }

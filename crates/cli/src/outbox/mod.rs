@@ -1,5 +1,7 @@
 //! `banyan outbox`: the commands that a node queued while it was cut off.
 
+pub(crate) mod files;
+pub(crate) mod nodes;
 pub(crate) mod queue;
 
 use std::collections::BTreeMap;
@@ -22,6 +24,9 @@ use crate::shell::moment;
 use crate::shell::new_file::NewFile;
 use crate::shell::session::{Session, Usual};
 use crate::units::names::Named;
+
+const REQUESTED: &str = "Not withdrawn yet. The item was exported, so it takes effect if that file \
+    reaches the centre before this request";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -50,6 +55,12 @@ pub(crate) enum Command {
     Retry(Retry),
     /// Withdraw an item that has not taken effect
     Withdraw(Withdraw),
+    /// Show how many items are open on each node, and for a silent node since when that is unknown
+    Status,
+    /// Write a node's open items to a signed file that only the voters can read
+    Export(files::Export),
+    /// Decide the items of exported files at the centre; safe to repeat
+    Import(files::Import),
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -131,13 +142,13 @@ pub(super) struct Withdrawn {
 
 pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failure> {
     let usual = match command {
-        Command::List { .. } | Command::Show(_) => Usual::Operator,
-        _ => Usual::Nobody,
+        Command::Slip { .. } | Command::Retry(_) | Command::Withdraw(_) => Usual::Nobody,
+        _ => Usual::Operator,
     };
     let session = &open(global, usual)?;
     match command {
         Command::List { state } => {
-            let page = read_all(session, &state).await?;
+            let page = read_all(session, &state, true).await?;
             global
                 .output()
                 .answer(&OutboxPage::of(&page), || overview(&page));
@@ -152,7 +163,10 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
         }
         Command::Slip { which, out } => slip(global, session, &which.tracking, &out).await?,
         Command::Retry(it) => return it.run(global, session).await,
-        Command::Withdraw(it) => it.run(global, session).await?,
+        Command::Withdraw(it) => return it.run(global, session).await,
+        Command::Status => return nodes::status(global, session).await,
+        Command::Export(it) => it.run(global, session).await?,
+        Command::Import(it) => return it.run(global, session).await,
     }
     Ok(Exit::Done)
 }
@@ -166,17 +180,23 @@ fn open(global: &Global, usual: Usual) -> Result<Session, Failure> {
     Ok(session)
 }
 
-async fn read_all(session: &Session, states: &[State]) -> Result<v1::ListOutboxResponse, Failure> {
+async fn read_all(
+    session: &Session,
+    states: &[State],
+    all_nodes: bool,
+) -> Result<v1::ListOutboxResponse, Failure> {
     let mut all = v1::ListOutboxResponse::default();
     loop {
         let request = v1::ListOutboxRequest {
             states: states.iter().map(|it| *it as i32).collect(),
             limit: 1_000,
             after: all.next,
+            all_nodes: all_nodes && all.next == 0,
         };
         let call = session.client.list_outbox(session.node.as_deref(), request);
         let page = call.await?.answer;
         all.items.extend(page.items);
+        all.nodes.extend(page.nodes);
         (all.next, all.status) = (page.next, page.status);
         if all.next == 0 {
             return Ok(all);
@@ -202,10 +222,11 @@ fn overview(page: &v1::ListOutboxResponse) -> String {
             summary += " If items stay, an operator finds the cause with `banyan job list`.";
         }
     }
-    match page.items.is_empty() {
+    let own = match page.items.is_empty() {
         true => summary + " Each node has its own outbox; select another with --node.",
         false => format!("{}\n\n{summary}", text::list(&page.items)),
-    }
+    };
+    own + &nodes::others(&page.nodes, &status.node)
 }
 
 async fn fetch(
@@ -262,7 +283,7 @@ impl Retry {
                 true => OutboxReason::Undone,
                 false => OutboxReason::KeyExpired,
             };
-            let open = read_all(session, &[State::NeedsReview]).await?.items;
+            let open = read_all(session, &[State::NeedsReview], false).await?.items;
             undone = open
                 .iter()
                 .filter(|it| it.reason() == OutboxReason::Undone)
@@ -357,7 +378,7 @@ impl Retry {
 }
 
 impl Withdraw {
-    async fn run(self, global: &Global, session: &Session) -> Result<(), Failure> {
+    async fn run(self, global: &Global, session: &Session) -> Result<Exit, Failure> {
         let (tracking, reason) = (self.which.tracking, self.reason);
         Reason::new(&reason).map_err(|fault| Failure::usage(format!("--reason {fault}")))?;
         let item = if self.dry_run {
@@ -377,14 +398,16 @@ impl Withdraw {
             dry_run: self.dry_run,
             item: OutboxItem::of(&item),
         };
-        let verb = if self.dry_run {
-            "Would withdraw"
-        } else {
-            "Withdrew"
+        let (verb, exit) = match item.state() {
+            _ if self.dry_run && item.exported => ("Would ask the centre to withdraw", Exit::Done),
+            _ if self.dry_run => ("Would withdraw", Exit::Done),
+            OutboxState::Withdrawn => ("Withdrew", Exit::Done),
+            OutboxState::Waiting => (REQUESTED, Exit::Queued),
+            _ => return Err(wrong_state(&item, "the centre did not withdraw the item")),
         };
         global
             .output()
             .answer(&shape, || format!("{verb}:\n{}", text::list(&[item])));
-        Ok(())
+        Ok(exit)
     }
 }

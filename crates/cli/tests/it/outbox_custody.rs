@@ -7,14 +7,14 @@ use banyan_topology::NodeId;
 
 use crate::desk::{Desk, cluster};
 
-const NODE: &str = "nghe-an-1";
-const WAIT: Duration = Duration::from_secs(60);
+pub(crate) const NODE: &str = "nghe-an-1";
+pub(crate) const WAIT: Duration = Duration::from_secs(60);
 const STATUS: &str = "banyand outbox status --config $N/node.toml";
 const NEW_KEY: &str = "mv $N/master.key $N/old.key && banyand new-key --config $N/node.toml";
 const NAME_OLD_KEY: &str = "sed -i '/^.encryption/a previous.key_file = \"old.key\"' $N/node.toml";
 
 /// Runs a line in which `$N` is the node's directory, and checks its exit code and output.
-fn expect(desk: &Desk, line: &str, code: i32, text: &str) {
+pub(crate) fn expect(desk: &Desk, line: &str, code: i32, text: &str) {
     let line = format!("N=cluster/nodes/{NODE}; {line}");
     let said = desk.types(&line).ends_with(code);
     assert!(
@@ -23,7 +23,7 @@ fn expect(desk: &Desk, line: &str, code: i32, text: &str) {
     );
 }
 
-fn birth(number: usize) -> String {
+pub(crate) fn birth(number: usize) -> String {
     let name = ["Lò Thị Mai", "Vi Thị Na", "Cao Thị Yến"][number - 1];
     format!(
         "birth register --name '{name}' --birth-date {number}/8/2024 --sex nữ \
@@ -31,7 +31,7 @@ fn birth(number: usize) -> String {
     )
 }
 
-async fn queue_three(cluster: &LocalCluster, desk: &Desk) {
+pub(crate) async fn queue_three(cluster: &LocalCluster, desk: &Desk) {
     cluster.cut_off(&[NODE.into()], 5 * WAIT).await.unwrap();
     for birth in [1, 2, 3].map(birth) {
         expect(
@@ -43,7 +43,7 @@ async fn queue_three(cluster: &LocalCluster, desk: &Desk) {
     }
 }
 
-async fn wait_open(cluster: &mut LocalCluster, count: u64) {
+pub(crate) async fn wait_open(cluster: &mut LocalCluster, count: u64) {
     let operator = cluster.operator().unwrap();
     let drained = wait_for::condition("the outbox to drain", WAIT, async || {
         let page = operator.list_outbox(Some(NODE), Default::default()).await;

@@ -1,7 +1,7 @@
 //! Turns a queued command back into what the officer entered, to show it or to correct it.
 
 use banyan_wire::person::birth_data;
-use banyan_wire::v1::{self, OutboxState, command::Kind};
+use banyan_wire::v1::{self, command::Kind};
 
 use super::jobs::JOBS;
 use super::{newborn, person_form, tenants};
@@ -12,7 +12,7 @@ use crate::{Failure, Input, Page, outbox, ui};
 /// The form in which to enter an item again. It must be withdrawn, or both could take effect.
 pub(crate) fn form_path(item: &v1::OutboxItem) -> Option<String> {
     let job = JOBS.iter().find(|it| it.command.label() == item.kind)?;
-    (item.state() == OutboxState::Withdrawn)
+    item.is_given_up()
         .then(|| format!("/console/counter/{}?queued={}", job.path, item.tracking))
 }
 
@@ -32,7 +32,7 @@ pub(crate) fn subject(command: &v1::Command) -> Option<&str> {
 /// The values for the form at [`form_path`].
 pub(super) async fn answers(page: &Page, tracking: &str) -> Result<Input, Failure> {
     let item = outbox::read(page, tracking).await?;
-    let (Some(command), OutboxState::Withdrawn) = (&item.command, item.state()) else {
+    let Some(command) = item.command.as_ref().filter(|_| item.is_given_up()) else {
         return Err(ui::redirect(&outbox::path(&item.tracking)).into());
     };
     let mut input = Input::default();

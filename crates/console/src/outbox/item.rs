@@ -44,7 +44,7 @@ pub(super) async fn show(page: Page, Path(tracking): Path<String>, input: Input)
             p { (ui::join(" · ", [page.label("command", &item.kind), &item.person_name])) }
             h1 { (title) }
             p { (page.t("outbox.tracking")) ": " strong id="tracking" { (item.tracking) } }
-            @if state == State::Waiting && is_office {
+            @if state == State::Waiting && is_office && !item.is_given_up() {
                 p.no-print { (page.t("outbox.waiting.help")) }
                 .actions { (slip_button(&page, &item)) }
             }

@@ -3,7 +3,7 @@
 use banyan_wire::v1::{self, OutboxState as State};
 use maud::{Html, html};
 
-use super::{PATH, find, path};
+use super::{PATH, find, nodes, path};
 use crate::form::Field;
 use crate::queue::{self, PAGE_SIZE, Queue, parameter};
 use crate::work::Tab;
@@ -74,7 +74,9 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
             .find(|it| it.1 == name)
             .ok_or(Failure::NotFound)?,
     };
+    let all_nodes = page.actor().role.area().is_none();
     let request = v1::ListOutboxRequest {
+        all_nodes,
         states: vec![state.into()],
         limit: PAGE_SIZE as u32,
         after: parameter(&page, "cursor").parse().unwrap_or(0),
@@ -83,9 +85,9 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     let status = found.status.unwrap_or(status);
     let rows = found.items.iter().map(|it| row(&page, it)).collect();
     let away = away_notice(&page);
-    // A voter has an outbox too, but an empty one must not pass for the office's.
-    let is_shown =
-        away.is_none() || !found.items.is_empty() || status.waiting + status.needs_review > 0;
+    // A voter has an outbox too, but an empty one must not pass for the office's or the country's.
+    let is_elsewhere = away.is_some() || !found.nodes.is_empty();
+    let is_shown = !is_elsewhere || !found.items.is_empty() || status.open > 0;
     let mut list = Queue::new(title, HEADS, rows).empty("outbox.empty");
     if found.next > 0 {
         list = list.next_page(&found.next.to_string());
@@ -95,13 +97,14 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     }
     let field = Field::text("tracking", "outbox.find").hint("outbox.find_hint");
     let body = html! {
-        p.lead { (page.t("outbox.lead")) }
+        p.lead { (page.t(if all_nodes { "outbox.lead_all" } else { "outbox.lead" })) }
         (page.upgrade_notice())
         (away.unwrap_or_default())
         form.card.tracking method="post" action=(PATH) autocomplete="off" {
             (field.render(&page, &input, input.posted.then(|| page.t("outbox.bad_number"))))
             button.button { (page.t("counter.search")) }
         }
+        @if all_nodes { (nodes::table(&page, found.nodes)) }
         @if is_shown {
             (queue::tabs(&page, "outbox.title", tabs(&page, &status, state)))
             (list.render(&page))

@@ -52,6 +52,7 @@ pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Html
     let withdraw = html! {
         form method="post" action=(path(&item.tracking)) autocomplete="off" {
             p { (page.t("outbox.withdraw.help")) }
+            @if item.exported { p.notice { (page.t("outbox.exported")) } }
             (office)
             (Field::textarea("reason", "outbox.reason").render(page, input, None))
             .actions {
@@ -62,7 +63,7 @@ pub(super) fn choices(page: &Page, item: &v1::OutboxItem, input: &Input) -> Html
     };
     html! {
         @match item.state() {
-            State::Withdrawn => @if let Some(form) = queued::form_path(item).filter(|_| item.command.is_some()) {
+            _ if item.is_given_up() => @if let Some(form) = queued::form_path(item).filter(|_| item.command.is_some()) {
                 (office)
                 .actions { a.button.secondary href=(form) { (page.t("outbox.again")) } }
             },

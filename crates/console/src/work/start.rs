@@ -28,6 +28,7 @@ pub(super) async fn show(page: Page) -> Reply {
         (jobs::short_menu(&page))
         (outbox::away_notice(&page).unwrap_or_default())
         @if let Some(tabs) = outbox::open_tabs(&page) { .grid.today { (counts(&page, "outbox.title", tabs.into())) } }
+        @if page.actor().role.area().is_none() { p { a href=(outbox::PATH) { (page.t("outbox.nodes")) } } }
         (queues)
         (drafts::list(&page).await)
         (entries)

@@ -166,6 +166,11 @@ test("a cut-off province queues applications", async (t) => {
     await follow(page, "Outbox");
     await inspectBoth(page, "outbox-list");
     await inspectPhone(page, "outbox-list");
+    await centre.goto("/console/start");
+    await follow(centre, "Outboxes of all servers");
+    await shows(centre, /Unknown since \d/);
+    await inspectBoth(centre, "outbox-nodes");
+    await inspectPhone(centre, "outbox-nodes");
     await fill(page, { tracking: "Q-123" });
     await follow(page, "Search");
     await shows(page, /Q followed by 16/);

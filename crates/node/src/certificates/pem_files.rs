@@ -70,6 +70,12 @@ impl PemFiles {
         files
     }
 
+    pub(super) fn without_crls(&self) -> Self {
+        let mut files = self.clone();
+        files.contents.remove(&self.paths.crl());
+        files
+    }
+
     pub(crate) fn certificates(
         &self,
         path: &Path,

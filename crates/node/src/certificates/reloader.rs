@@ -27,7 +27,7 @@ const RETRY_POLLS: u64 = 60;
 
 /// The certificates that a node currently uses.
 pub struct Certificates {
-    config: NodeConfig,
+    pub(super) config: NodeConfig,
     clock: SharedClock,
     active: Mutex<Credentials>,
     peer: Option<Reloadable<PeerConfig>>,

@@ -44,6 +44,7 @@ pub struct NodeConfig {
     cut_links: bool,
     disturb_disk: bool,
     pub(crate) drill_reports: Option<PathBuf>,
+    pub(crate) outbox_copy: Option<PathBuf>,
     pub(crate) images: Option<ImageSettings>,
     pub(crate) archive_access_after: std::time::Duration,
     pub(crate) webhooks: Option<super::webhooks::WebhookSettings>,
@@ -280,6 +281,8 @@ fn build(
     );
     let drill_reports = raw.drills.reports_dir.as_ref();
     let drill_reports = drill_reports.and_then(|it| reader.path("drills.reports_dir", Some(it)));
+    let outbox_copy = raw.outbox.copy_dir.as_ref();
+    let outbox_copy = outbox_copy.and_then(|it| reader.path("outbox.copy_dir", Some(it)));
     let cut_links = reader.flag("drills.cut_links", raw.drills.cut_links.as_ref());
     let disturb_disk = reader.flag("drills.disturb_disk", raw.drills.disturb_disk.as_ref());
     let topology_value = raw.node.topology.as_ref();
@@ -356,6 +359,7 @@ fn build(
         cut_links,
         drill_reports,
         disturb_disk,
+        outbox_copy,
     })
 }
 

@@ -11,7 +11,7 @@ use super::images::RawImages;
 use super::sign_in::{RawConsole, RawOidc};
 
 /// A node must not run without a setting that was meant for one of these sections.
-const GUARDING_SECTIONS: [&str; 8] = [
+const GUARDING_SECTIONS: [&str; 9] = [
     "encryption",
     "backup",
     "images",
@@ -20,6 +20,7 @@ const GUARDING_SECTIONS: [&str; 8] = [
     "webhooks",
     "abis",
     "access_log",
+    "outbox",
 ];
 
 /// The section that guards data which an unknown dotted key is in, or is a misspelling of.
@@ -45,6 +46,7 @@ pub(super) struct RawNodeConfig {
     pub(super) runtime: RawRuntime,
     pub(super) registrars: RawRegistrars,
     pub(super) drills: RawDrills,
+    pub(super) outbox: RawOutbox,
     pub(super) access_log: super::access_log::RawAccessLog,
     pub(super) encryption: Option<super::encryption::RawEncryption>,
     pub(super) documents: super::documents::RawDocuments,
@@ -135,6 +137,12 @@ pub(super) struct RawRuntime {
 #[serde(default)]
 pub(super) struct RawRegistrars {
     pub(super) numbers_per_day: Option<Value>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct RawOutbox {
+    pub(super) copy_dir: Option<Value>,
 }
 
 #[derive(Debug, Default, Deserialize)]

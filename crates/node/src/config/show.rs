@@ -85,6 +85,7 @@ impl NodeConfig {
                 "disturb_disk": self.disturb_disk(),
                 "reports_dir": self.drill_reports.as_ref().map(|it| it.to_string_lossy()),
             },
+            "outbox": { "copy_dir": self.outbox_copy.as_ref().map(|it| it.to_string_lossy()) },
             "images": self.images.as_ref().map(|images| images.to_json()),
             "access_log": { "archive_after": time(self.archive_access_after) },
             "abis": self.abis.as_ref().map(super::abis::to_json),

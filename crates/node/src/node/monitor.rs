@@ -37,6 +37,12 @@ pub(super) fn jobs(
         super::repair::job(config),
         super::time::job(),
     ]);
+    // A test copy may have production's configuration, and must not replace its file.
+    let copy = config
+        .outbox_copy
+        .as_deref()
+        .filter(|_| !service.stores.is_test_copy());
+    jobs.extend(copy.map(|directory| service.outbox_copy_job(directory)));
     let encryption = config.encryption.as_ref();
     jobs.extend(encryption.map(|it| keys::job(it.rewrite_rate.0)));
     let checks = config.checks;

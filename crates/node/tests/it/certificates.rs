@@ -6,7 +6,7 @@ use std::path::Path;
 use rcgen::string::Ia5String;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
-    KeyPair, KeyUsagePurpose, SanType,
+    KeyPair, KeyUsagePurpose, RevocationReason, SanType,
 };
 use time::{Duration, OffsetDateTime};
 use tonic::transport::Identity;
@@ -85,6 +85,21 @@ pub(crate) fn crl(issuer: &Authority, certificate: &str) -> String {
 
 /// The same, with an issuing distribution point.
 pub(crate) fn crl_at(issuer: &Authority, certificate: &str, point: Option<&str>) -> String {
+    list(issuer, certificate, point, None)
+}
+
+/// A list that puts one certificate on hold. It is not replicated, so only its nodes apply it.
+pub(crate) fn hold(issuer: &Authority, certificate: &str) -> String {
+    let reason = RevocationReason::CertificateHold;
+    list(issuer, certificate, None, Some(reason))
+}
+
+fn list(
+    issuer: &Authority,
+    certificate: &str,
+    point: Option<&str>,
+    reason_code: Option<RevocationReason>,
+) -> String {
     let (_, pem) = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).unwrap();
     let now = OffsetDateTime::now_utc();
     let params = rcgen::CertificateRevocationListParams {
@@ -101,7 +116,7 @@ pub(crate) fn crl_at(issuer: &Authority, certificate: &str, point: Option<&str>)
         revoked_certs: vec![rcgen::RevokedCertParams {
             serial_number: pem.parse_x509().unwrap().raw_serial().to_vec().into(),
             revocation_time: now,
-            reason_code: None,
+            reason_code,
             invalidity_date: None,
         }],
         key_identifier_method: rcgen::KeyIdMethod::Sha256,

@@ -5,7 +5,7 @@ use tonic::transport::Identity;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
-use super::certificates::{chained, crl, intermediate};
+use super::certificates::{chained, hold, intermediate};
 use super::cluster::TestCluster;
 use super::people::{self, NGHE_AN};
 
@@ -55,7 +55,7 @@ fn the_leader_verifies_a_forwarded_chain_against_its_own_revocation_lists() {
         learner.submit(birth(1)).await.unwrap();
         for voter in 0..3 {
             cluster
-                .install(voter, "crl.pem", &crl(&cluster.pki.client, &issuer.pem()))
+                .install(voter, "crl.pem", &hold(&cluster.pki.client, &issuer.pem()))
                 .unwrap();
         }
         let refused = learner.submit(birth(2)).await.unwrap_err();

@@ -564,6 +564,7 @@ fn a_node_vouches_only_for_its_own_registrars_in_good_standing() {
     let request = VouchRequest {
         items,
         timeout_ms: 20_000,
+        handed_over: None,
     };
     for _ in 0..2 {
         let reply = eventually("a leader decides", || {

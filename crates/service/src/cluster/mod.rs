@@ -5,7 +5,7 @@ pub(crate) mod backup;
 mod drill_reports;
 pub(crate) mod drills;
 pub mod health;
-pub(crate) mod history;
+pub mod history;
 pub mod jobs;
 pub mod keys;
 pub(crate) mod members;

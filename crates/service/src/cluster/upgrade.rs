@@ -155,7 +155,7 @@ async fn upgrade_step(
 }
 
 /// The progress at the leader, including everything committed before the call.
-pub(super) async fn confirmed_progress(
+pub(crate) async fn confirmed_progress(
     service: &Service,
     context: &CallContext,
 ) -> Result<UpgradeProgress, ErrorDetail> {

@@ -29,6 +29,8 @@ struct Drain {
     compared: Option<(u64, Instant)>,
     /// Where that comparison continues.
     after: Option<u64>,
+    /// How often items had been adopted when it began.
+    adoptions: u64,
 }
 
 pub(crate) fn job() -> Job {
@@ -36,6 +38,7 @@ pub(crate) fn job() -> Job {
         batch_items: BATCH_ITEMS_MAX,
         compared: None,
         after: None,
+        adoptions: 0,
     };
     Job::new("outbox", Placement::EveryNode, TICK, init, |drain, run| {
         Box::pin(async move {
@@ -113,7 +116,8 @@ impl Drain {
         }
     }
 
-    /// Compares one page. Only this job settles items, so the barrier covers all their outcomes.
+    /// Compares one page. Only this job settles items, so the barrier covers all their outcomes,
+    /// unless items are adopted after it.
     async fn reconcile(
         &mut self,
         service: &Service,
@@ -121,11 +125,14 @@ impl Drain {
     ) -> Result<Outcome, ErrorDetail> {
         let consensus = &service.consensus;
         let incarnation = consensus.incarnation();
+        let adoptions = service.outbox.summary().adoptions;
+        let is_wanted = requested || adoptions != self.adoptions;
         let is_due = self.compared.is_none_or(|(of, at)| {
             of != incarnation
-                || self.after.is_none() && (requested || at.elapsed() >= RECONCILE_EVERY)
+                || self.after.is_none() && (is_wanted || at.elapsed() >= RECONCILE_EVERY)
         });
         if is_due {
+            self.adoptions = adoptions;
             (self.compared, self.after) = (Some((incarnation, Instant::now())), Some(0));
         }
         let Some(after) = self.after else {
@@ -141,7 +148,13 @@ impl Drain {
             return Ok(Outcome::Idle);
         }
         let (view, now) = (service.view()?, Timestamp(service.clock.now_ms()));
-        self.after = queue::with(service, move |it| it.reconcile(&*view, after, now)).await?;
+        self.after = queue::with(service, move |it| {
+            match it.summary().adoptions == adoptions {
+                true => it.reconcile(&*view, after, now),
+                false => Ok(Some(after)),
+            }
+        })
+        .await?;
         Ok(self.after.map_or(Outcome::Done, |_| Outcome::More))
     }
 }

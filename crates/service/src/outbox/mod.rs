@@ -1,11 +1,17 @@
 //! Commands that this node holds while it cannot reach a leader. See `docs/guides/outbox.md`.
 
+mod copy;
 pub(crate) mod doubts;
 pub(crate) mod drain;
+pub(crate) mod export;
+pub(crate) mod hand_over;
+pub(crate) mod import;
 pub(crate) mod intake;
+pub(crate) mod members;
 pub(crate) mod queue;
 pub(crate) mod read;
 pub(crate) mod review;
+mod sealing;
 mod viewer;
 pub(crate) mod vouch;
 
@@ -42,6 +48,11 @@ impl Service {
             node: self.facts.name.clone(),
             ..self.outbox.status(visible)
         }
+    }
+
+    /// The counts that this node gives to voters. They are unknown if its outbox did not open.
+    pub(crate) fn outbox_report(&self) -> Option<v1::OutboxStatus> {
+        self.outbox.is_open().then(|| self.outbox_status(None))
     }
 
     /// Whether this node would queue an actor's commands.
@@ -123,14 +134,19 @@ fn require_officer(service: &Service, actor: &Actor) -> Result<(), ErrorDetail> 
     Err(ErrorDetail::new(Code::NotQueueable, text))
 }
 
-/// Refuses a change that this node could not store or deliver.
-fn require_writable(service: &Service) -> Result<(), ErrorDetail> {
+fn require_space(service: &Service) -> Result<(), ErrorDetail> {
     if service.consensus.disk_space() == DiskSpace::Full {
         return Err(ErrorDetail::new(
             Code::DiskLow,
             "this node has no disk space for its outbox",
         ));
     }
+    Ok(())
+}
+
+/// Refuses a change that this node could not store or deliver.
+fn require_writable(service: &Service) -> Result<(), ErrorDetail> {
+    require_space(service)?;
     if !service
         .consensus
         .status()

@@ -55,11 +55,15 @@ impl Queue {
         self.summary().status(visible)
     }
 
+    pub(super) const fn is_open(&self) -> bool {
+        self.outbox.is_ok()
+    }
+
     pub(super) fn has_pending(&self) -> bool {
         self.summary().has_pending()
     }
 
-    fn summary(&self) -> std::sync::MutexGuard<'_, Summary> {
+    pub(super) fn summary(&self) -> std::sync::MutexGuard<'_, Summary> {
         self.summary.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

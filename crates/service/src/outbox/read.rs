@@ -11,7 +11,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail, OutboxReason, OutboxState};
 
 use super::viewer::{Viewer, decided_at};
-use super::{queue, require_enabled};
+use super::{members, queue, require_enabled};
 use crate::pipeline::access_log::{Logged, Purpose};
 use crate::pipeline::consistency::barrier_detail;
 use crate::pipeline::long_work::Size;
@@ -47,7 +47,13 @@ pub(crate) async fn list_outbox(
     let show =
         || -> Result<Vec<_>, ErrorDetail> { items.iter().map(|it| viewer.item(it)).collect() };
     let shown = service.compute(context.actor(), size, show).await?;
+    let mut nodes = Vec::new();
+    if request.all_nodes && context.actor().role.area().is_none() {
+        let within = members::ASK_TIMEOUT.min(context.remaining() / 2);
+        nodes = Box::pin(members::list(service, within)).await;
+    }
     let response = v1::ListOutboxResponse {
+        nodes,
         items: shown,
         next,
         status: Some(service.outbox_status(Some(context.actor()))),
@@ -81,7 +87,7 @@ pub(crate) async fn get_outbox_item(
     }
     let mut response = v1::GetOutboxItemResponse::default();
     if request.slip {
-        if item.state() == OutboxState::Withdrawn {
+        if item.is_given_up() {
             return Err(ErrorDetail::new(
                 Code::OutboxItemState,
                 "a withdrawn item has no slip",

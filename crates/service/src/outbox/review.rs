@@ -1,9 +1,12 @@
 //! Retries and withdraws items. Both work while the node is cut off.
 
+use std::time::Duration;
+
 use banyan_domain::law::policy::Denial;
 use banyan_domain::{IdempotencyKey, Reason, Timestamp};
 use banyan_outbox::{Item, Refusal, Reviewer};
 use banyan_wire::v1::{self, ErrorDetail};
+use tokio::time::Instant;
 
 use super::read::{find, parse_tracking};
 use super::viewer::Viewer;
@@ -11,6 +14,9 @@ use super::{queue, require_officer};
 use crate::pipeline::access_log::Logged;
 use crate::pipeline::redaction::denied;
 use crate::{CallContext, Service};
+
+const CONFIRM_WAIT: Duration = Duration::from_secs(5);
+const CONFIRM_POLL: Duration = Duration::from_millis(50);
 
 pub(crate) async fn retry_outbox_item(
     service: &Service,
@@ -46,8 +52,36 @@ pub(crate) async fn withdraw_outbox_item(
     }
     let tracking = item.tracking();
     let item = queue::change(service, move |it| it.withdraw(tracking, reviewer, &reason)).await?;
+    let item = confirmed(service, context, item)
+        .await
+        .map_err(ErrorDetail::with_outcome_unknown)?;
+    if item.state() == v1::OutboxState::Accepted {
+        return Err(Refusal::Accepted.into());
+    }
     let response = |item| v1::WithdrawOutboxItemResponse { item };
     finish(service, context, "WithdrawOutboxItem", &item, response).await
+}
+
+/// Gives the centre a moment to decide the withdrawal of an exported item.
+async fn confirmed(
+    service: &Service,
+    context: &CallContext,
+    mut item: Item,
+) -> Result<Item, ErrorDetail> {
+    let (tracking, until) = (
+        item.tracking(),
+        Instant::now() + CONFIRM_WAIT.min(context.remaining() / 2),
+    );
+    while item.state() == v1::OutboxState::Waiting
+        && !service.is_cut_off()
+        && Instant::now() < until
+    {
+        tokio::time::sleep(CONFIRM_POLL).await;
+        item = queue::with(service, move |it| it.get(tracking))
+            .await?
+            .unwrap_or(item);
+    }
+    Ok(item)
 }
 
 /// The node will vouch for the reviewer, so that must be a registrar.

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use futures::future::{BoxFuture, join_all, try_join_all};
 use tokio::time::Instant;
 
-use super::require_enabled;
+use super::{hand_over, require_enabled};
 use crate::cluster::time::require_confirmed;
 use crate::pipeline::commands::derived_keys::stored_outcome;
 use crate::pipeline::commands::quota::Registration;
@@ -37,7 +37,7 @@ use crate::{Authenticated, CallContext, Deadline, KnownUnits, Service};
 /// The longest time for one batch.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 /// How far back a node may date an intake, or the showing of a certificate.
-const CLAIM_AGE_MAX_MS: i64 = 366 * 86_400_000;
+pub(super) const CLAIM_AGE_MAX_MS: i64 = 366 * 86_400_000;
 
 /// Identifies a certificate chain that was shown at a time, in seconds since 1970, by the current
 /// CAs and revocation lists.
@@ -55,10 +55,17 @@ impl Service {
         self
     }
 
-    /// Decides a batch from the outbox of `from`, which the caller has authenticated.
+    /// Decides a batch from the outbox of `from`, which the caller has authenticated, or adopts the
+    /// items that it hands over.
     pub fn receive_outbox(&self, from: NodeId, request: VouchRequest) -> BoxFuture<'_, VouchReply> {
         Box::pin(async move {
-            match decide(self, from, &request).await {
+            let results = match request.handed_over {
+                Some(page) => hand_over::receive(self, from, page)
+                    .await
+                    .map(|()| Vec::new()),
+                None => decide(self, from, &request).await,
+            };
+            match results {
                 Ok(results) => VouchReply {
                     results,
                     error: None,
@@ -72,7 +79,7 @@ impl Service {
     }
 }
 
-async fn decide(
+pub(super) async fn decide(
     service: &Service,
     from: NodeId,
     request: &VouchRequest,

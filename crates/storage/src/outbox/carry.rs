@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banyan_domain::outbox::Queued;
-use banyan_wire::record::outbox::{OutboxState, StoredOutboxItem, decode_queued, salvaged};
+use banyan_wire::record::outbox::{
+    OutboxState, StoredOutboxItem, decode_queued, progress, salvaged,
+};
 use rocksdb::{DBRecoveryMode, Options};
 
 use super::{
@@ -92,11 +94,6 @@ fn unlocked(
 pub fn queued(item: &StoredOutboxItem) -> Result<Queued, Fault> {
     decode_queued(item)
         .ok_or_else(|| Fault::damage(STORE, format!("item {} is invalid", item.sequence)))
-}
-
-/// Orders two copies of an item. A withdrawal is final, but a restore can undo an acceptance.
-fn progress(item: &StoredOutboxItem, queued: &Queued) -> (bool, u32) {
-    (item.state() == OutboxState::Withdrawn, queued.attempt)
 }
 
 impl OutboxStore {

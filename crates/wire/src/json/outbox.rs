@@ -30,6 +30,41 @@ pub struct OutboxPage {
     needs_review: u64,
     oldest_waiting: Option<String>,
     limit: u64,
+    /// Every member's counts, if they were requested from a voter.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    nodes: Vec<NodeOutbox>,
+}
+
+/// One member's outbox. The counts are null if the member does not respond.
+#[derive(Serialize, JsonSchema)]
+pub struct NodeOutbox {
+    node: String,
+    site: String,
+    /// Waiting, needing review, or with an undelivered withdrawal.
+    open: Option<u64>,
+    waiting: Option<u64>,
+    needs_review: Option<u64>,
+    oldest_open: Option<String>,
+    /// When a member that does not respond last gave its counts, if it ever did.
+    unknown_since: Option<String>,
+    /// The open items at that time, if there were any.
+    open_then: Option<u64>,
+}
+
+impl NodeOutbox {
+    pub fn of(outbox: &v1::NodeOutbox) -> Self {
+        let status = outbox.status.as_ref();
+        Self {
+            node: outbox.node.clone(),
+            site: outbox.site.clone(),
+            open: status.map(|it| it.open),
+            waiting: status.map(|it| it.waiting),
+            needs_review: status.map(|it| it.needs_review),
+            oldest_open: status.and_then(|it| timestamp(it.oldest_open_ms)),
+            unknown_since: timestamp(outbox.unknown_since_ms),
+            open_then: outbox.last_status.as_ref().and_then(|it| given(it.open)),
+        }
+    }
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -50,6 +85,9 @@ pub struct OutboxItem {
     reviewed_by: Option<String>,
     /// The centre may have decided it, so it cannot be withdrawn yet.
     maybe_sent: bool,
+    /// A file or another node may deliver it, so the centre must confirm a withdrawal.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    exported: bool,
     person_name: Option<String>,
     /// Only for a single item, from the node that holds it.
     entered: Option<OutboxEntry>,
@@ -104,7 +142,7 @@ impl Queued {
     /// # Errors
     /// The key belongs to a withdrawn item, which will never be registered.
     pub fn of(item: &v1::OutboxItem, key: String) -> Result<Self, ErrorDetail> {
-        if item.state() == v1::OutboxState::Withdrawn {
+        if item.is_given_up() {
             let tracking = &item.tracking;
             let message = format!("this key's item {tracking} was withdrawn; use a new key");
             return Err(ErrorDetail::new(Code::OutboxItemState, message));
@@ -129,6 +167,7 @@ impl OutboxPage {
             needs_review: status.needs_review,
             oldest_waiting: timestamp(status.oldest_waiting_ms),
             limit: status.limit,
+            nodes: page.nodes.iter().map(NodeOutbox::of).collect(),
         }
     }
 }
@@ -150,6 +189,7 @@ impl OutboxItem {
             attempt: it.attempt,
             reviewed_by: given(it.reviewed_by),
             maybe_sent: it.maybe_sent,
+            exported: it.exported,
             person_name: given(it.person_name),
             entered: it.command.map(OutboxEntry::of),
             accepted: accepted(item).map(|it| OutboxResult {

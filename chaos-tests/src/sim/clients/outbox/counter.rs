@@ -37,6 +37,9 @@ impl Process<'_> {
                 let successes = clerk.rng.random_range(0..4);
                 self.office.store.fail_after(successes, failure);
             }
+            if clerk.rng.random_bool(0.05) {
+                self.export(&mut clerk)?;
+            }
             let result = match clerk.rng.random_range(0..10) {
                 0..5 => self.take_in(&mut clerk).await,
                 5 => self.repeat(&mut clerk).await,
@@ -159,8 +162,9 @@ impl Process<'_> {
             now,
         };
         if clerk.rng.random_bool(0.4) {
-            outbox.withdraw(tracking, reviewer, &reason)?;
-            lock(&self.office.ledger).withdrawn.insert(tracking);
+            if outbox.withdraw(tracking, reviewer, &reason)?.state() == v1::OutboxState::Withdrawn {
+                lock(&self.office.ledger).withdrawn.insert(tracking);
+            }
             return Ok(());
         }
         // The replica may lag, or be damaged by a fault.

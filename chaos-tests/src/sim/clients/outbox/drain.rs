@@ -6,12 +6,15 @@ use banyan_consensus::{Clock as _, ReadLevel};
 use banyan_domain::{Command, Envelope, outbox::Hold};
 use banyan_outbox::vouch;
 use banyan_wire::{
-    command::command_to_wire, errors::Code, internal_v1::VouchReply, v1::ErrorDetail,
+    command::command_to_wire,
+    errors::Code,
+    internal_v1::{VouchReply, VouchRequest},
+    v1::ErrorDetail,
 };
 use openraft_rt::AsyncRuntime as _;
 use rand::RngExt as _;
 
-use super::{Client, Failure, Process, lock};
+use super::{Client, Failure, Office, Process, lock};
 use crate::sim::{
     node::{Ask, Told},
     runtime::{Simulated, now},
@@ -21,13 +24,14 @@ impl Process<'_> {
     pub(super) async fn drain(&self, mut courier: Client) -> Result<(), Failure> {
         courier.id = self.node.id();
         let mut installed = self.node.machine.installed();
-        while now() < self.office.until || self.has_pending() {
+        while self.office.has_work() || self.has_pending() {
             Simulated::sleep(Duration::from_millis(courier.rng.random_range(1..1_000))).await;
             let before = std::mem::replace(&mut installed, self.node.machine.installed());
             if before != installed && self.has_pending() {
                 self.office
                     .sometimes("a snapshot was installed while items waited");
             }
+            self.receive(&mut courier)?;
             self.deliver(&mut courier).await?;
             if courier.rng.random_bool(0.1)
                 && courier
@@ -60,17 +64,10 @@ impl Process<'_> {
         let Some(batch) = lock(&self.outbox).next_batch(limit, self.node.clock.now())? else {
             return Ok(());
         };
-        let items = batch.request().items;
-        let admitted = items
-            .iter()
-            .map(|it| vouch::admit(it, courier.rng.random()));
-        let Ok(envelopes) = admitted.collect::<Result<Vec<_>, _>>() else {
-            self.office.violated("the leader does not admit an item");
-            return Ok(());
-        };
+        let envelopes = self.office.admit(courier, &batch.request());
         let queued = envelopes.iter().filter_map(|it| it.command.queued());
         let sent = Vec::from_iter(queued.map(|it| it.tracking()));
-        let reply = self.vouch(courier, leader.get(), envelopes).await;
+        let reply = self.office.vouch(courier, leader.get(), envelopes).await;
         let Some(reply) = reply.filter(|_| courier.rng.random_bool(0.85)) else {
             self.office.sometimes("an outbox lost a reply");
             return Ok(());
@@ -82,14 +79,27 @@ impl Process<'_> {
         }
         Ok(())
     }
+}
 
-    async fn vouch(
+impl Office {
+    pub(super) fn admit(&self, courier: &mut Client, request: &VouchRequest) -> Vec<Envelope> {
+        let admitted = request
+            .items
+            .iter()
+            .map(|it| vouch::admit(it, courier.rng.random()));
+        admitted.collect::<Result<_, _>>().unwrap_or_else(|_| {
+            self.violated("the leader does not admit an item");
+            Vec::new()
+        })
+    }
+
+    pub(super) async fn vouch(
         &self,
         courier: &mut Client,
         leader: u64,
         envelopes: Vec<Envelope>,
     ) -> Option<VouchReply> {
-        let is_spent = now() < self.office.until && courier.rng.random_bool(0.02);
+        let is_spent = now() < self.until && courier.rng.random_bool(0.02);
         let mut results = vec![vouch::over_quota(); envelopes.len()];
         let (mut places, mut proposed) = (Vec::new(), Vec::new());
         for (place, mut envelope) in envelopes.into_iter().enumerate() {

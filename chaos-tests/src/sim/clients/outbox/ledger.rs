@@ -29,6 +29,14 @@ impl Ledger {
         self.clients += 1;
         self.clients
     }
+
+    /// A site with a new disk has acknowledged and shown nothing.
+    pub(super) fn forget(&mut self, site: &str) {
+        self.queued.remove(site);
+        for (_, sites) in self.outcomes.values_mut() {
+            sites.remove(site);
+        }
+    }
 }
 
 /// An acceptance, or a withdrawal that the centre has recorded.

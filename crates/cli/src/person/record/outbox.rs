@@ -125,6 +125,7 @@ pub(crate) fn state(item: &v1::OutboxItem) -> String {
         OutboxReason::ProbableDuplicate => "probable duplicate",
         OutboxReason::Refused => "could not be processed",
         OutboxReason::Undone => "discarded by a restore or recovery",
+        OutboxReason::WithdrawalRequested => "withdrawal requested",
         OutboxReason::Quota => "the daily quota is used up",
         OutboxReason::Unspecified if item.maybe_sent && item.state() == OutboxState::Waiting => {
             "may have reached the centre"

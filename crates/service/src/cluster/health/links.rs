@@ -101,6 +101,7 @@ impl Prober {
         let members = status.members.values().map(|it| &it.member);
         let targets =
             Vec::from_iter(members.filter(|it| it.node != own.node && (it.voter || own.voter)));
+        let keyless = service.voters_without_outbox_keys(&targets);
         let mut state = service.findings();
         forget_removed(&mut state, &status);
         let version = state.own_version;
@@ -123,6 +124,7 @@ impl Prober {
             let period = match (link.failures, searching) {
                 (1..FAILURES_MAX, _) => soonest,
                 (0, _) if to.voter && link.sent_version != version => soonest,
+                (0, _) if keyless.contains(&to.node) => PROVINCE_PERIOD_MIN,
                 // A node that looks for a detour probes at once, and then less and less often.
                 (_, Some(since)) if to.voter => {
                     let searched = link.began.unwrap_or(since).saturating_duration_since(since);
@@ -153,7 +155,7 @@ impl Prober {
         if due.is_empty() {
             return;
         }
-        let report = own_report(service);
+        let (report, outbox_keys) = (own_report(service), service.own_outbox_keys());
         let election_max = service.facts.topology.timing().election_max;
         for to in due {
             let (padding, within) = match own.voter && to.voter {
@@ -169,7 +171,8 @@ impl Prober {
                         .filter(|it| to.voter || *it == to.node.get()),
                 ),
                 padding: Bytes::from_static(padding),
-                revoked_from: None,
+                outbox_keys: outbox_keys.clone(),
+                ..ExchangeRequest::default()
             };
             let (service, to) = (service.clone(), to.clone());
             self.running.spawn(async move {
@@ -202,6 +205,7 @@ fn own_report(service: &Service) -> NodeReport {
         conditions: service.own_health().reported(),
         evidence: Some(Evidence::clone(&service.evidence())),
         age_ms: 0,
+        outbox: service.outbox_report(),
     }
 }
 
@@ -238,6 +242,9 @@ fn wanted(service: &Service, state: &State, status: &Status) -> Vec<u64> {
 
 fn record(service: &Service, to: &Member, began: Instant, result: Result<ExchangeReply, String>) {
     let offset = service.consensus.clock_offsets().get(&to.node).copied();
+    if let Ok(reply) = &result {
+        service.note_outbox_keys(to, &reply.outbox_keys);
+    }
     let mut state = service.findings();
     let Some(link) = state.links.get_mut(&to.node) else {
         return;
@@ -293,6 +300,7 @@ fn record(service: &Service, to: &Member, began: Instant, result: Result<Exchang
 /// Stores a member's report, unless a newer one is known.
 fn keep(service: &Service, from: &Member, report: NodeReport, made: Instant) {
     let (mut evidence, mut conditions) = (report.evidence.unwrap_or_default(), report.conditions);
+    let outbox = report.outbox;
     sanitise(&mut evidence, &mut conditions);
     if !from.voter {
         for it in &mut conditions {
@@ -318,6 +326,9 @@ fn keep(service: &Service, from: &Member, report: NodeReport, made: Instant) {
         super::stores::wake_for(service, &state.own, from.node, &report.evidence);
     }
     state.reports.insert(from.node, report);
+    if let Some(outbox) = outbox {
+        service.note_outbox(from.node, outbox, made.elapsed());
+    }
 }
 
 impl Service {
@@ -337,6 +348,15 @@ impl Service {
             .is_some_and(|link| link.lacks_image_store)
     }
 
+    /// Whether this node's latest probes of a member have failed.
+    pub(crate) fn is_link_broken(&self, node: NodeId) -> bool {
+        let state = self.findings();
+        state
+            .links
+            .get(&node)
+            .is_some_and(|link| link.failures >= FAILURES_MAX)
+    }
+
     /// Answers another member's probe. Does not block.
     #[must_use]
     pub fn answer_probe(&self, from: NodeId, request: ExchangeRequest) -> ExchangeReply {
@@ -344,6 +364,8 @@ impl Service {
             reports: Vec::new(),
             has_leader: self.is_fresh(),
             lacks_image_store: self.images.is_none(),
+            outbox_keys: self.own_outbox_keys(),
+            page_key: Bytes::new(),
             revoked: request
                 .revoked_from
                 .and_then(|it| self.revocations_from(it)),
@@ -351,6 +373,13 @@ impl Service {
         let Some(from) = self.consensus.member(from) else {
             return reply;
         };
+        self.note_outbox_keys(&from, &request.outbox_keys);
+        if from.voter && !request.page_keys.is_empty() {
+            reply.page_key = self
+                .decrypt_page_key(&request.page_keys)
+                .unwrap_or_default()
+                .into();
+        }
         if let Some(report) = request.report {
             keep(self, &from, report, Instant::now());
         }
@@ -374,6 +403,7 @@ impl Service {
                 age_ms: report.made.elapsed().as_millis() as u64,
                 evidence: Some(Evidence::clone(&report.evidence)),
                 conditions: report.conditions.clone(),
+                outbox: self.reported_outbox(*node).map(|(_, status)| status),
             });
         }
         reply

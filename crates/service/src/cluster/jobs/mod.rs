@@ -34,6 +34,8 @@ impl Service {
         // A test copy may have production's configuration.
         if !self.test_copy {
             jobs.push(crate::outbox::drain::job());
+            jobs.push(crate::outbox::hand_over::job());
+            jobs.push(crate::outbox::members::job());
             jobs.extend(crate::sharing::feed::dispatcher::jobs());
             jobs.extend(crate::cards::biometrics::jobs());
             jobs.extend(self.images.is_some().then(crate::cards::collect::job));

@@ -9,4 +9,4 @@ pub(crate) mod statement;
 pub(crate) mod verify;
 
 pub use banyan_wire::confirmation::Signature;
-pub use signer::NodeSigner;
+pub use signer::{NodeSigner, SignedBy};
