@@ -35,6 +35,31 @@ impl v1::OutboxItem {
     }
 }
 
+macro_rules! convert {
+    ($from:ident => $to:ident $(, $rest:expr)?) => {
+        impl From<v1::$from> for v1::$to {
+            fn from(item: v1::$from) -> Self {
+                Self {
+                    tracking: item.tracking,
+                    state: item.state,
+                    reason: item.reason,
+                    kind: item.kind,
+                    officer: item.officer,
+                    office: item.office,
+                    area: item.area,
+                    intake_ms: item.intake_ms,
+                    settled_ms: item.settled_ms,
+                    attempt: item.attempt,
+                    $(..$rest)?
+                }
+            }
+        }
+    };
+}
+
+convert!(OutboxItem => ImportedOutboxItem);
+convert!(ImportedOutboxItem => OutboxItem, Self::default());
+
 /// The unredacted item that a receipt describes, with the person's current PIN.
 ///
 /// # Errors

@@ -314,14 +314,32 @@ fn attach(directory: &Path) -> Result<LocalCluster, Failure> {
         let message = format!("{} is not a directory", directory.display());
         return Err(Failure::new(Exit::NotFound, message).with_next("banyan cluster up"));
     }
-    LocalCluster::for_drills(directory).map_err(|error| match error {
+    let cluster = LocalCluster::for_drills(directory).map_err(|error| match error {
         ClusterError::NoCluster { .. } if directory.join("topology.toml").exists() => {
             let message = "this directory has a topology, but no way to start and stop its nodes";
             let advice = "Run `banyan deploy apply` there, or give every site commands.";
             Failure::new(Exit::NotFound, message).with_advice(advice)
         }
         error => cluster_failure(&error),
-    })
+    })?;
+    // The file was read a moment ago, which reported any fault in it.
+    let text = std::fs::read_to_string(cluster.layout().topology()).unwrap_or_default();
+    refuse_unknown_objectives(&text)?;
+    Ok(cluster)
+}
+
+/// A misspelt objective would leave a drill to pass under the default.
+fn refuse_unknown_objectives(topology: &str) -> Result<(), Failure> {
+    let mut unknown =
+        banyan_topology::Topology::parse(topology).map_or_default(|it| it.unknown_keys);
+    unknown.retain(|key| key.starts_with("objective"));
+    match unknown.is_empty() {
+        true => Ok(()),
+        false => Err(Failure::usage(format!(
+            "the topology has unknown objectives: {}",
+            unknown.join(", ")
+        ))),
+    }
 }
 
 /// A drill's error with its exit code.
@@ -371,5 +389,24 @@ fn plan_failure(error: &PlanError) -> Failure {
         | PlanError::Leads { .. }
         | PlanError::NobodyElse
         | PlanError::NoProvince => Failure::because(Exit::Usage, error).with_next(status),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_misspelt_objective_is_refused() {
+        let topology = include_str!("../../../../cluster/local.toml");
+        for (section, is_known) in [
+            ("[objectives]\nsite-silent.write_pause_ms = 9", true),
+            ("[objectives]\nsite-silnt.write_pause_ms = 9", false),
+            ("[objectives]\nwrite_pause = 9", false),
+            ("[objective]\nwrite_pause_ms = 9", false),
+        ] {
+            let checked = refuse_unknown_objectives(&format!("{topology}\n{section}"));
+            assert_eq!(checked.is_ok(), is_known, "{section}");
+        }
     }
 }

@@ -73,6 +73,11 @@ struct ImportedFile {
 
 impl Export {
     pub(super) async fn run(&self, global: &Global, session: &Session) -> Result<(), Failure> {
+        // A courier must not leave with the outbox of whichever node comes first.
+        if global.node.is_none() && session.nodes.len() > 1 {
+            let failure = Failure::usage("each node has its own outbox; select one with --node");
+            return Err(failure.with_next("banyan outbox status"));
+        }
         let (file, node) = (NewFile::create(&self.out)?, session.any_node()?);
         let (mut bytes, mut items, mut after) = (MAGIC.to_vec(), 0, 0);
         let node = loop {
@@ -86,10 +91,7 @@ impl Export {
             }
         };
         let file = file.publish(&bytes)?;
-        let mut text = format!("Wrote {items} open item(s) of {node} to {file}.");
-        if items == 0 {
-            text += " Each node has its own outbox; select another with --node.";
-        }
+        let text = format!("Wrote {items} open item(s) of {node} to {file}.");
         global
             .output()
             .answer(&Exported { file, node, items }, || text);
@@ -101,6 +103,7 @@ impl Export {
 #[derive(Default)]
 struct Progress {
     shape: Imported,
+    keepers: BTreeSet<String>,
     /// The latest state of each item, by intake time and tracking number.
     items: BTreeMap<(i64, String), v1::OutboxItem>,
 }
@@ -182,7 +185,8 @@ impl Progress {
         file.problems
             .extend(response.untrusted.iter().map(left_out));
         self.shape.decided += u64::from(response.decided);
-        for item in response.items {
+        self.keepers.insert(response.keeper);
+        for item in response.items.into_iter().map(v1::OutboxItem::from) {
             self.items
                 .insert((item.intake_ms, item.tracking.clone()), item);
         }
@@ -255,7 +259,8 @@ impl Progress {
             lines.extend(
                 (open.len() > LISTED_MAX).then(|| "Use --json to list all of them.".to_owned()),
             );
-            lines.push("They stay in the leader's outbox until their node, or its replacement, is connected.".to_owned());
+            let keepers = Vec::from_iter(self.keepers.iter().cloned()).join(" and ");
+            lines.push(format!("They stay in the outbox of {keepers} until their node, or its replacement, is connected. A registrar sees the cause with `banyan outbox show TRACKING`."));
         }
         lines.extend(problems.iter().map(|it| format!("Problem in {it}.")));
         lines.join("\n")

@@ -1,9 +1,11 @@
 //! `banyan outbox status`: the open items of every node, as a voter knows them.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use banyan_wire::json::outbox::NodeOutbox;
 use banyan_wire::v1;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -14,13 +16,20 @@ use crate::shell::moment;
 use crate::shell::output::{table, text_of};
 use crate::shell::session::Session;
 
+/// How long a node is asked alone before the next one is asked too.
+const STAGGER: Duration = Duration::from_secs(1);
+
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Outboxes {
     nodes: Vec<NodeOutbox>,
 }
 
 pub(super) async fn status(global: &Global, session: &Session) -> Result<Exit, Failure> {
-    let nodes = ask_a_voter(session).await?;
+    let asked = match global.node {
+        Some(_) => session.node.as_slice(),
+        None => &session.nodes,
+    };
+    let nodes = ask_a_voter(session, asked).await?;
     let shape = Outboxes {
         nodes: nodes.iter().map(NodeOutbox::of).collect(),
     };
@@ -31,7 +40,8 @@ pub(super) async fn status(global: &Global, session: &Session) -> Result<Exit, F
     })
 }
 
-async fn ask_a_voter(session: &Session) -> Result<Vec<v1::NodeOutbox>, Failure> {
+/// Takes the first voter that responds.
+async fn ask_a_voter(session: &Session, nodes: &[String]) -> Result<Vec<v1::NodeOutbox>, Failure> {
     let request = v1::ListOutboxRequest {
         limit: 1,
         // Past every item, so that nobody's record is read.
@@ -39,14 +49,18 @@ async fn ask_a_voter(session: &Session) -> Result<Vec<v1::NodeOutbox>, Failure> 
         all_nodes: true,
         ..Default::default()
     };
-    // Without a node, the client passes over those that are down.
-    let named = session.nodes.iter().map(|it| Some(it.as_str()));
-    let mut failure = None;
-    for node in [None].into_iter().chain(named) {
-        match session.client.list_outbox(node, request.clone()).await {
+    let ask = async |(turn, node): (u32, &String)| {
+        tokio::time::sleep(STAGGER * turn).await;
+        session
+            .client
+            .list_outbox(Some(node), request.clone())
+            .await
+    };
+    let (mut replies, mut failure) = (FuturesUnordered::from_iter((0..).zip(nodes).map(ask)), None);
+    while let Some(reply) = replies.next().await {
+        match reply {
             Ok(read) if !read.answer.nodes.is_empty() => return Ok(read.answer.nodes),
             Ok(_) => {}
-            Err(error) if node.is_none() => return Err(error.into()),
             Err(error) => failure = Some(error.into()),
         }
     }
@@ -93,11 +107,8 @@ fn open(outbox: &v1::NodeOutbox) -> String {
 
 /// In whole minutes after the first.
 fn age(intake_ms: i64) -> String {
-    let intake = UNIX_EPOCH + Duration::from_millis(intake_ms.max(0) as u64);
-    let seconds = SystemTime::now()
-        .duration_since(intake)
-        .unwrap_or_default()
-        .as_secs();
+    let now = time::OffsetDateTime::now_utc().unix_timestamp();
+    let seconds = (now - intake_ms / 1_000).max(0).unsigned_abs();
     let rounded = if seconds < 60 {
         seconds
     } else {

@@ -39,6 +39,22 @@ async fn succeeds(desk: &Desk, line: &str) {
     eventually(line, probe).await;
 }
 
+/// The cluster's status, whether or not the province responds.
+fn status(desk: &Desk) -> Value {
+    desk.types("banyan cluster status --json")
+        .answer("cluster status")
+}
+
+fn leader(desk: &Desk) -> String {
+    status(desk)["leader"].as_str().unwrap().to_owned()
+}
+
+fn persons(desk: &Desk) -> u64 {
+    let status = status(desk);
+    let nodes = status["nodes"].as_array().unwrap().iter();
+    nodes.filter_map(|it| it["persons"].as_u64()).max().unwrap()
+}
+
 fn province(desk: &Desk, code: i32) -> Value {
     let said = desk.types("banyan outbox status --json").ends_with(code);
     let status = said.answer("outbox status");
@@ -99,7 +115,7 @@ async fn a_courier_and_the_link_deliver_each_item_once() {
     // The keys outlast a restart during the cut.
     let one = [NODE.to_owned()];
     cluster.kill(&one).await.unwrap();
-    let voter = [desk.leader()];
+    let voter = [leader(&desk)];
     cluster.kill(&voter).await.unwrap();
     cluster.start_node(NODE).unwrap();
     cluster.wait_answering(&one, WAIT).await.unwrap();
@@ -123,7 +139,7 @@ async fn a_courier_and_the_link_deliver_each_item_once() {
         );
     }
     expect(&desk, "banyan outbox import new --dry-run", 0, "3 waiting");
-    assert_eq!(desk.persons(), 0);
+    assert_eq!(persons(&desk), 0);
     let states = json!(["accepted", "withdrawn", "accepted"]);
     for (files, decided) in [("old new", 3), ("old", 0)] {
         let imported = import(&desk, files, 0);
@@ -134,7 +150,7 @@ async fn a_courier_and_the_link_deliver_each_item_once() {
     cluster.start_node(NODE).unwrap();
     wait_open(&mut cluster, 0).await;
     assert_eq!(at_province(&desk, "state"), states);
-    assert_eq!(desk.persons(), 2);
+    assert_eq!(persons(&desk), 2);
     assert_eq!(province(&desk, 0)["open"], 0);
     cluster.kill_all().await.unwrap();
     std::fs::remove_dir_all(desk.folder).unwrap();
@@ -190,7 +206,7 @@ async fn a_replacement_learns_the_results_of_the_second_copy() {
     )
     .await;
     assert_eq!(import(&desk, "second/*.outbox", 0)["decided"], 0);
-    assert_eq!(desk.persons(), 3);
+    assert_eq!(persons(&desk), 3);
     cluster.kill_all().await.unwrap();
     std::fs::remove_dir_all(desk.folder).unwrap();
 }
@@ -210,8 +226,8 @@ async fn the_items_of_a_revoked_node_wait_for_an_officer() {
         column(&imported, "reason"),
         json!(["refused", "refused", "refused"])
     );
-    assert_eq!(desk.persons(), 0);
-    let (tracking, voter) = (&imported["items"][0]["tracking"], desk.leader());
+    assert_eq!(persons(&desk), 0);
+    let (tracking, voter) = (&imported["items"][0]["tracking"], leader(&desk));
     expect(
         &desk,
         &format!("{OFFICE} --node {voter} outbox retry {tracking}"),
@@ -223,7 +239,7 @@ async fn the_items_of_a_revoked_node_wait_for_an_officer() {
         &format!("banyan outbox show {tracking} | grep accepted"),
     )
     .await;
-    assert_eq!(desk.persons(), 1);
+    assert_eq!(persons(&desk), 1);
     cluster.kill_all().await.unwrap();
     std::fs::remove_dir_all(desk.folder).unwrap();
 }
@@ -259,7 +275,7 @@ async fn the_copy_outlasts_a_restore_onto_new_disks_with_new_certificates() {
     // The node has the same id and an empty outbox, and must not replace the file.
     succeeds(&desk, "test $(ls second/*.outbox | wc -l) = 2").await;
     succeeds(&desk, "banyan outbox import second/*.outbox").await;
-    assert_eq!(desk.persons(), 3);
+    assert_eq!(persons(&desk), 3);
     succeeds(
         &desk,
         &format!("test $({OFFICE} outbox list --state accepted | grep -c Q-) = 3"),
@@ -280,7 +296,7 @@ async fn a_leader_without_a_key_of_the_file_asks_another_voter() {
     queue_three(&cluster, &desk).await;
     expect(&desk, &format!("{EXPORT} file"), 0, "3 open");
     cluster.kill(&[NODE.to_owned()]).await.unwrap();
-    let leader = desk.leader();
+    let leader = leader(&desk);
     let log = cluster.layout().node_log(&leader).display().to_string();
     expect(
         &desk,
@@ -290,6 +306,8 @@ async fn a_leader_without_a_key_of_the_file_asks_another_voter() {
     );
     succeeds(&desk, &format!("grep 'reloaded certificates' {log}")).await;
     assert_eq!(import(&desk, "file", 0)["decided"], 3);
+    cluster.kill(&["central-1".to_owned()]).await.unwrap();
+    assert!(province(&desk, 8)["open"].is_null());
     cluster.kill_all().await.unwrap();
     std::fs::remove_dir_all(desk.folder).unwrap();
 }

@@ -102,6 +102,7 @@ fn drills(page: &Page, view: &View) -> Vec<Drill> {
         } else {
             &here
         };
+        drills.push(of_site("site-silent", &here, ids(&here)));
         drills.push(of_site("partition", &here, ids(lost)));
         drills.push(Drill {
             scenario: "node-down",

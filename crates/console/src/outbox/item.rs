@@ -49,6 +49,7 @@ pub(super) async fn show(page: Page, Path(tracking): Path<String>, input: Input)
                 .actions { (slip_button(&page, &item)) }
             }
         }
+        @if state == State::Accepted && !item.note.is_empty() { p.notice.warn { (page.t("outbox.too_late")) } }
         (Box::pin(review::cause(&page, &item)).await)
         (next)
         .grid.outbox-details {

@@ -38,7 +38,8 @@ test("the cluster page follows a drill without a reload, and lists its report", 
   }
   await until("#survival strong", /^Met/);
   await follow(page, "Drills");
-  await shows(page, /-site-down\s+Passed\s+[\d,]+\s+[\d,]+\s+0\b/);
+  assert.match(await page.innerText(".pauses h3"), /Passed/);
+  assert.equal(await page.locator(".pauses .card svg").count(), 1);
   await inspectBoth(page, "drills");
 
   await follow(page, "Cluster");

@@ -9,7 +9,7 @@ use std::io::{self, BufReader, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, ensure};
 use banyan_io::blocking::Resource;
 use banyan_io::durable;
 use banyan_wire::outbox::file::{FileError, MAGIC, Pages};
@@ -99,7 +99,8 @@ impl Target {
         written: Option<Written>,
     ) -> anyhow::Result<Option<Written>> {
         let keys = (service.outbox_readers(), signer_id(service));
-        if keys.0.is_empty() && service.outbox_status(None).open == 0 {
+        if keys.0.is_empty() {
+            ensure!(service.outbox_status(None).open == 0, export::NO_KEYS);
             return Ok(None);
         }
         let changed = queue::with(service, |it| Ok(it.take_changed()))

@@ -10,6 +10,8 @@ use super::{queue, require_space, sealing};
 use crate::pipeline::long_work::Size;
 use crate::{CallContext, Service};
 
+pub(super) const NO_KEYS: &str = "this node has no voter's key to encrypt to; it must be connected once after the upgrade to 0.5 is finalized";
+
 pub(crate) async fn export_outbox(
     service: &Service,
     _: &CallContext,
@@ -23,8 +25,7 @@ pub(crate) async fn export_outbox(
 pub(super) async fn page(service: &Service, after: u64) -> Result<OutboxFilePage, ErrorDetail> {
     let readers = service.outbox_readers();
     if readers.is_empty() {
-        let text = "this node has no key of a voter to encrypt the items to; it gets them when it reaches a voter after the upgrade to 0.5 is finalized";
-        return Err(ErrorDetail::new(Code::FeatureNotEnabled, text));
+        return Err(ErrorDetail::new(Code::FeatureNotEnabled, NO_KEYS));
     }
     require_space(service)?;
     let exported = queue::with(service, move |it| it.export(after, BATCH_ITEMS_MAX)).await?;

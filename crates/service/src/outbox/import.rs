@@ -53,7 +53,8 @@ pub(crate) async fn import_outbox(
     }
     let items = import.into_items();
     let response = v1::ImportOutboxResponse {
-        items: items.iter().map(Item::to_wire).collect(),
+        items: items.iter().map(|it| it.to_wire().into()).collect(),
+        keeper: service.facts.name.clone(),
         decided: decided as u32,
         untrusted: untrusted
             .iter()

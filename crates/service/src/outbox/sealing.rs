@@ -112,7 +112,7 @@ pub(super) async fn open(
                 true => {
                     "is damaged, or was not signed by a node that this cluster's peer CA certifies"
                 }
-                false => "is damaged, or is from another cluster",
+                false => "is from another cluster",
             },
         ));
     };

@@ -114,29 +114,45 @@ impl Due {
     ) -> Result<Plan, String> {
         let plan = run::plan(cluster, &all::worst(cluster, kind)?, "").await;
         let plan = plan.map_err(|it| it.message)?;
+        self.fits(cluster, programme, kind).map(|()| plan)
+    }
+
+    fn fits(
+        &self,
+        cluster: &LocalCluster,
+        programme: &DrillProgramme,
+        kind: Kind,
+    ) -> Result<(), String> {
         let needed = allowance(programme, kind, self.away.down, cluster.node_names().len());
-        if self.time_left().is_none_or(|left| left < needed) {
-            let minutes = needed.as_secs().div_ceil(60);
-            return Err(format!(
+        let minutes = needed.as_secs().div_ceil(60);
+        match self.time_left() {
+            None => Err("the window is closed".to_owned()),
+            Some(left) if left < needed => Err(format!(
                 "it may need {minutes} minutes, and the window closes sooner"
-            ));
+            )),
+            Some(_) => Ok(()),
         }
-        Ok(plan)
     }
 }
 
 pub(super) async fn rehearse(global: &Global, arguments: &Due) -> Result<Exit, Failure> {
     let mut cluster = attach(&arguments.load.dir)?;
     if arguments.dry_run {
-        let due = due(&status::programme(&cluster).await?)
-            .into_iter()
-            .map(Kind::name)
-            .collect();
-        let shape = Shape {
+        let programme = status::programme(&cluster).await?;
+        let mut shape = Shape {
             dry_run: true,
-            due,
             ..Shape::default()
         };
+        for kind in due(&programme) {
+            let (scenario, unfit) = (
+                kind.name(),
+                arguments.fits(&cluster, &programme, kind).err(),
+            );
+            shape.due.push(scenario);
+            shape
+                .skipped
+                .extend(unfit.map(|reason| Skipped { scenario, reason }));
+        }
         global.output().answer(&shape, || words(&shape));
         return Ok(Exit::Done);
     }
@@ -202,7 +218,11 @@ fn words(shape: &Shape) -> String {
         return "No drill is due.".into();
     }
     if shape.dry_run {
-        return format!("Due: {}.\nNothing was done.", shape.due.join(", "));
+        let skipped = shape.skipped.iter();
+        let skipped = String::from_iter(
+            skipped.map(|it| format!("{} would be skipped: {}.\n", it.scenario, it.reason)),
+        );
+        return format!("Due: {}.\n{skipped}Nothing was done.", shape.due.join(", "));
     }
     let mut lines = Vec::new();
     for it in &shape.drills {

@@ -22,7 +22,7 @@ use crate::cluster::cluster_failure;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
-use crate::shell::output::{table, text_of};
+use crate::shell::output::{note, table, text_of};
 
 #[derive(Debug, Args)]
 pub(crate) struct Status {
@@ -104,11 +104,14 @@ pub(super) async fn programme(cluster: &LocalCluster) -> Result<DrillProgramme, 
         drills: true,
         ..Default::default()
     };
-    let programme = Box::pin(client.get_overview(None, request))
-        .await?
-        .answer
-        .programme;
-    programme.map(|it| *it).ok_or_else(|| {
+    let overview = Box::pin(client.get_overview(None, request)).await?.answer;
+    if !overview.writes_stopped.is_empty() {
+        let cause = &overview.writes_stopped;
+        note(&format!(
+            "Warning: this may be out of date, because writes are stopped ({cause})."
+        ));
+    }
+    overview.programme.map(|it| *it).ok_or_else(|| {
         Failure::new(
             Exit::Unavailable,
             "the cluster records drills only from feature level 5",

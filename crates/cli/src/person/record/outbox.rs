@@ -130,6 +130,11 @@ pub(crate) fn state(item: &v1::OutboxItem) -> String {
         OutboxReason::Unspecified if item.maybe_sent && item.state() == OutboxState::Waiting => {
             "may have reached the centre"
         }
+        OutboxReason::Unspecified
+            if item.state() == OutboxState::Accepted && !item.note.is_empty() =>
+        {
+            "the withdrawal came too late, so the registration stands"
+        }
         OutboxReason::Unspecified => return state,
     };
     format!("{state}: {reason}")
