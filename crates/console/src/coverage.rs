@@ -134,6 +134,8 @@ fn the_pages_build_every_request_and_variant_that_has_no_reason() {
         .map(|it| (it.name.to_owned(), format!("{}Request", it.name)));
     let unused: Vec<_> = variants
         .chain(requests)
+        // The service makes this variant from the requests of `Applications`.
+        .filter(|(name, _)| name != "ApplicationStep")
         .filter(|(name, code)| !is_excused(name) && !source.contains(code))
         .collect();
     assert!(unused.is_empty(), "{unused:?}");

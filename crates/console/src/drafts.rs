@@ -169,6 +169,17 @@ pub(crate) fn withdraw(page: &Page, id: &str) {
     }
 }
 
+/// Discards the user's drafts of the form at an address, except the one that is being saved.
+pub(crate) fn withdraw_all(page: &Page, path: &str) {
+    let drafts = page.views().drafts(&owner(page), page.now_ms());
+    for draft in drafts
+        .into_iter()
+        .filter(|it| it.path == path && it.id != page.visit.id())
+    {
+        replace_with_empty(page, draft.id);
+    }
+}
+
 /// Takes the copies that `banyan console` brings from another node, one on each line.
 pub(crate) async fn restore(page: Page, body: Bytes) -> StatusCode {
     let (lines, owner) = (body.split(|byte| *byte == b'\n'), owner(&page));

@@ -13,6 +13,7 @@ use banyan_wire::command::fingerprint;
 use banyan_wire::v1::{self, ErrorDetail, command::Kind};
 use maud::{Html, html};
 
+use crate::applications::approval::registration;
 use crate::page::Sent;
 use crate::{Group, Input, Page, outbox, person, ui};
 use describe::Description;
@@ -46,7 +47,8 @@ pub(crate) struct Review {
 }
 
 impl Review {
-    pub(crate) async fn of(page: &Page, command: &v1::Command, accepted: &v1::Accepted) -> Self {
+    pub(crate) async fn of(page: &Page, sent: &v1::Command, accepted: &v1::Accepted) -> Self {
+        let command = &*registration(sent);
         // If the search fails, `submit` repeats it and shows what it finds.
         let siblings = Box::pin(Siblings::of(page, command))
             .await
@@ -82,7 +84,7 @@ impl Review {
                 && effects.is_some_and(|it| it.move_waits),
             entry_repeated: effects.is_some_and(|it| it.entry_repeated),
             waiting: accepted.waiting.clone(),
-            digest: digest(command, accepted, &candidates),
+            digest: digest(sent, accepted, &candidates),
             candidates,
             siblings,
         }
@@ -154,8 +156,9 @@ pub(crate) async fn submit(
     let now = page.dry_run(key, command.clone()).await?;
     // The retry of a saved command has no effects, and gets its first outcome.
     if now.effects.is_some() {
-        let siblings = Box::pin(Siblings::of(page, &command)).await?;
-        let candidates = candidates(page, &command, &now, &siblings).await?;
+        let plain = registration(&command);
+        let siblings = Box::pin(Siblings::of(page, &plain)).await?;
+        let candidates = candidates(page, &plain, &now, &siblings).await?;
         let is_acknowledged = candidates.is_empty() || input.checked("acknowledged");
         if !is_acknowledged || input.get("reviewed") != digest(&command, &now, &candidates) {
             return Ok(None);

@@ -11,6 +11,7 @@ pub(crate) const GROUPS: &[&Group] = &[
     &crate::effects::GROUP,
     &crate::work::GROUP,
     &crate::counter::GROUP,
+    &crate::applications::GROUP,
     &crate::outbox::GROUP,
     &crate::import::GROUP,
     &crate::attachments::GROUP,

@@ -4,6 +4,7 @@
 //! `Page`, which calls the service as the signed-in user and renders the layout.
 
 mod admin;
+mod applications;
 mod attachments;
 mod audit;
 mod cards;

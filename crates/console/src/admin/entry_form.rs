@@ -84,6 +84,7 @@ impl<'a> EntryForm<'a> {
         self.flag("entry.terms.card_status", "admin.card_status", &mut terms.card_status);
         self.flag("entry.purpose.biometric_verify", "admin.biometric_verify", &mut it.biometric_verify);
         self.flag("entry.purpose.biometric_identify", "admin.biometric_identify", &mut it.biometric_identify);
+        self.flag("entry.terms.files_applications", "admin.files_applications", &mut terms.files_applications);
         self.count("entry.purpose.daily_limit", "admin.daily_limit", &mut it.daily_limit);
         self.count("entry.purpose.miss_limit", "admin.miss_limit", &mut it.miss_limit);
         self.count("entry.terms.max_staleness_seconds", "admin.staleness", &mut terms.max_staleness_seconds).optional("admin.staleness_hint");

@@ -121,7 +121,7 @@ pub(super) async fn withdraw(
         .ok_or(Failure::NotFound)?;
     let intro = html! {
         (event.heading(&page, &subject))
-        p { strong { (list::title(&page, scan)) } " · " (list::size(&page, scan)) }
+        p { strong { (list::title(&page, scan)) } " · " (list::size(&page, &scan.media_type, scan.size_bytes)) }
         p { (page.t("scans.withdraw_lead")) }
     };
     let kind = Kind::WithdrawScan(Box::new(v1::WithdrawScan {

@@ -97,13 +97,13 @@ pub(super) fn file_path(scan: &v1::Attachment) -> String {
     )
 }
 
-pub(super) fn size(page: &Page, scan: &v1::Attachment) -> String {
-    let kind = if is_image(scan) {
+pub(crate) fn size(page: &Page, media_type: &str, bytes: u32) -> String {
+    let kind = if media_type.starts_with("image/") {
         "scans.image_size"
     } else {
         "scans.pdf_size"
     };
-    page.tf(kind, &[&page.number(scan.size_bytes.div_ceil(1024).into())])
+    page.tf(kind, &[&page.number(bytes.div_ceil(1024).into())])
 }
 
 pub(super) fn table(page: &Page, scans: &[&v1::Attachment]) -> Html {
@@ -119,7 +119,7 @@ pub(super) fn table(page: &Page, scans: &[&v1::Attachment]) -> Html {
                         .muted { (it.reason) " · " (by(it)) }
                     }
                 } }
-                td { (size(page, scan)) }
+                td { (size(page, &scan.media_type, scan.size_bytes)) }
                 td { (scan.attached.as_ref().map(by).unwrap_or_default()) }
                 td { .scan-links {
                     @if scan.readable && is_image(scan) { a href={ (event) "?scan=" (scan.id) "#scan" } { (page.t("scans.view")) } }

@@ -10,7 +10,8 @@ use maud::{Html, html};
 
 use crate::route::{get, get_post, post};
 use crate::{Console, Group, Page};
-pub(crate) use list::of;
+pub(crate) use list::{of, size};
+pub(crate) use transfer::{TIMEOUT, file, require_leader};
 
 pub(crate) const GROUP: Group = Group {
     routes,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use axum::body::Bytes;
 use axum::extract::{Multipart, Path};
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
@@ -15,9 +16,9 @@ use super::path;
 use crate::{Failure, Input, Page, Reply, ui};
 
 /// Allows for a province's slow link to the centre.
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-fn require_leader(page: &Page) -> Result<(), ErrorDetail> {
+pub(crate) fn require_leader(page: &Page) -> Result<(), ErrorDetail> {
     let error = || ErrorDetail::new(Code::NoLeader, "no leader").because("attachment.offline", &[]);
     page.can_save().then_some(()).ok_or_else(error)
 }
@@ -61,7 +62,6 @@ pub(super) async fn upload(
     }
 }
 
-/// Always a download, so that no uploaded file becomes a document of the console's origin.
 pub(super) async fn download(
     page: Page,
     Path((id, version)): Path<(u64, u32)>,
@@ -75,17 +75,19 @@ pub(super) async fn download(
     require_leader(&page)?;
     let response = page.call_within(TIMEOUT, request).await?;
     let scan = response.attachment.unwrap_or_default();
+    file(&scan.id, scan.media_type, response.content)
+}
+
+/// Always a download, so that no uploaded file becomes a document of the console's origin.
+pub(crate) fn file(id: &str, media_type: String, content: Bytes) -> Reply {
     let format = ScanFormat::ALL
         .iter()
-        .find(|it| it.media_type() == scan.media_type);
+        .find(|it| it.media_type() == media_type);
     let extension = format.ok_or(Failure::NotFound)?.label();
-    let disposition = format!("attachment; filename=\"scan-{}.{extension}\"", scan.id);
-    Ok((
-        [
-            (CONTENT_TYPE, scan.media_type),
-            (CONTENT_DISPOSITION, disposition),
-        ],
-        response.content,
-    )
-        .into_response())
+    let disposition = format!("attachment; filename=\"scan-{id}.{extension}\"");
+    let headers = [
+        (CONTENT_TYPE, media_type),
+        (CONTENT_DISPOSITION, disposition),
+    ];
+    Ok((headers, content).into_response())
 }

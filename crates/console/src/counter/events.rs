@@ -12,6 +12,7 @@ use super::{
     OFFICES, households, kinship, moves, newborn, person_form, queued, registration, relatives,
     residence, tenants,
 };
+use crate::applications::approval;
 use crate::drafts::Step;
 use crate::form::{Field, Form, source_fields};
 use crate::{Failure, Input, Page, Reply, person, ui};
@@ -28,6 +29,10 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
     let is_correction = input.checked("queued");
     if input.is_new() && is_correction {
         input = Box::pin(queued::answers(&page, input.get("queued"))).await?;
+    }
+    let is_approval = approval::is_approval(&input);
+    if is_approval {
+        Box::pin(begin_approval(&page, job, &mut input)).await?;
     }
     if input.is_new() && input.checked("person") && matches!(job.builder, Builder::Typed(_)) {
         Box::pin(suggest_from_record(&page, job, &mut input)).await?;
@@ -66,24 +71,50 @@ pub(super) async fn form(page: Page, Path(path): Path<String>, mut input: Input)
             (fields, kind)
         }
     };
-    fields.extend(offered);
+    fields.extend(offered.into_iter().chain(approval::field(&input)));
     fields.extend(source_fields(&page, name, &mut input));
     let guests = Box::pin(super::short_stays::review(&page, &input, &kind)).await;
     let note = html! { (guests) (note) };
     let title = job.title(&page);
     let form = Form::new(&title, fields).intro(intro).review_note(note);
     let is_request = matches!(kind, Kind::RequestMove(_));
-    let form =
-        form.queueable((name.is_queueable() && !is_request && page.can_queue()).then_some(name));
-    let outcome = form.run(&page, &input, input.command(kind)).await;
+    let may_queue = name.is_queueable() && !is_request && !is_approval && page.can_queue();
+    let form = form.queueable(may_queue.then_some(name));
+    let outcome = form
+        .run(&page, &input, approval::command(&input, kind))
+        .await;
     if name == Name::RegisterBirth && outcome.is_err() && page.visit.step() == Some(Step::Saved) {
         newborn::keep_for_later(&page, &input);
     }
     let accepted = outcome?;
+    if is_approval {
+        approval::discard_drafts(&page, job, &input);
+    }
     if is_request {
-        return Ok(ui::redirect(&moves::path(accepted.version)));
+        let application = approval::page_of(&input).map(|it| it + "?saved=1");
+        return Ok(ui::redirect(
+            &application.unwrap_or_else(|| moves::path(accepted.version)),
+        ));
     }
     Ok(Box::pin(saved(&page, &input, &title, &accepted)).await)
+}
+
+/// Fills in a new approval and asks for its review, which shows the fields if one is missing.
+async fn begin_approval(page: &Page, job: &Job, input: &mut Input) -> Result<(), Failure> {
+    if input.is_new() {
+        *input = approval::answers(page, job, input).await?;
+        // A builder adds its defaults only to a new form.
+        if let Builder::Typed(draft) = job.builder {
+            draft(page, input);
+        }
+        input.posted = true;
+        input.set("key", page.new_key());
+        input.set("step", "review");
+    } else if input.get("step") == "queue" {
+        // The outbox takes no approval.
+        input.set("step", "review");
+    }
+    Ok(())
 }
 
 /// The text above a form's fields.
@@ -106,7 +137,7 @@ async fn introduce(
     if is_correction {
         intro = html! { p.notice { (page.t("outbox.correcting")) } (intro) };
     }
-    Ok(intro)
+    Ok(html! { (approval::notice(page, input)) (intro) })
 }
 
 /// Fills in a form about a residence, and returns the further fields that the record calls for.

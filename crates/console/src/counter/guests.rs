@@ -24,7 +24,7 @@ fn path(row: usize, part: &str) -> String {
 }
 
 /// Drops empty rows and renumbers the rest, so that rows match the indexes in faults.
-pub(super) fn take(input: &mut Input) -> Vec<v1::StayGuest> {
+pub(crate) fn take(input: &mut Input) -> Vec<v1::StayGuest> {
     let mut kept = 0;
     for row in 0..NOTICE_GUESTS_MAX {
         let values = PARTS.map(|part| input.get(&path(row, part)).to_owned());
@@ -81,7 +81,7 @@ pub(super) fn restore(input: &mut Input, notice: &v1::NotifyStay) {
 }
 
 /// The rows of the guests, an empty one if the officer asked for it, and the buttons that add one.
-pub(super) fn fields(page: &Page, input: &Input, guests: &[v1::StayGuest]) -> Vec<Field> {
+pub(crate) fn fields(page: &Page, input: &Input, guests: &[v1::StayGuest]) -> Vec<Field> {
     let mut rows = guests.to_vec();
     let adds_passport = input.get("step") == "add_passport";
     if adds_passport || rows.is_empty() || input.get("step") == "add" {
@@ -121,7 +121,7 @@ pub(super) fn fields(page: &Page, input: &Input, guests: &[v1::StayGuest]) -> Ve
 }
 
 /// A guest's PIN, or the number and country of the passport.
-pub(super) fn paper(page: &Page, guest: &v1::StayGuest) -> String {
+pub(crate) fn paper(page: &Page, guest: &v1::StayGuest) -> String {
     match &guest.passport {
         Some(it) => page.tf("job.passport_of", &[&it.number, &page.country(&it.country)]),
         None => guest.pin.clone(),

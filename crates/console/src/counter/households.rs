@@ -16,7 +16,7 @@ use crate::form::{Field, own_place};
 use crate::relation::{self, Entered};
 use crate::{Input, Page};
 use members::{NUMBER, path_in_request, take_members, with_members};
-pub(super) use preparation::{head_notice, name_head, prepare};
+pub(super) use preparation::{head_notice, name_head, prepare, restore};
 pub(super) use suggestions::suggest_members;
 
 /// The members of a person's household, including that person.

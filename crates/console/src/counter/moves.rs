@@ -123,6 +123,7 @@ pub(super) async fn list(page: Page, input: Input) -> Reply {
 }
 
 fn row(page: &Page, request: &v1::Move) -> Html {
+    let asked = request.request.clone().unwrap_or_default();
     let time = request
         .closed
         .as_ref()
@@ -136,7 +137,7 @@ fn row(page: &Page, request: &v1::Move) -> Html {
     html! {
         td { div { (link(page, request)) br; small.muted { (ui::time(time)) } } }
         td { div { @for mover in &request.movers { div { (named(mover)) } } } }
-        td { div { (page.destination(request)) br; small.muted { (page.t(form_of(request).1)) } } }
+        td { div { (page.destination(request)) br; small.muted { (page.t(form_of(&asked).1)) } } }
         td { div { span.tag.(tone) { (page.t(request.state().as_str_name())) } div { (request.reason) } } }
     }
 }
@@ -191,7 +192,7 @@ async fn find(
     Ok(found)
 }
 
-pub(super) fn path(number: u32) -> String {
+pub(crate) fn path(number: u32) -> String {
     format!("/console/counter/moves/view?number={number}")
 }
 
@@ -216,10 +217,10 @@ fn named(mover: &v1::Mover) -> String {
 }
 
 /// The path and title of the form that makes such a request.
-fn form_of(request: &v1::Move) -> (&'static str, &'static str) {
-    match &request.request {
-        _ if is_stay(request) => ("stay", "command.RegisterStay"),
-        Some(it) if it.place.is_none() => ("join", "command.JoinHousehold"),
+pub(super) fn form_of(request: &v1::RequestMove) -> (&'static str, &'static str) {
+    match request {
+        _ if request.until.is_some() => ("stay", "command.RegisterStay"),
+        _ if request.place.is_none() => ("join", "command.JoinHousehold"),
         _ => ("household", "command.RegisterHousehold"),
     }
 }

@@ -3,12 +3,14 @@
 //! Joining a household is a second command, which needs the child's PIN. Its answers are those of
 //! the ordinary form, under a key derived from the birth's, so a retry writes nothing twice. If it
 //! cannot be saved at once, as when the birth is queued, the answers are kept as a draft.
+//! The approval of an application has the household in the birth's own command instead.
 
 use banyan_domain::{DocumentKind, LegalBasis};
 use banyan_wire::v1::{self, ErrorDetail, OutboxState, Relation};
 use maud::{Html, html};
 
 use super::households;
+use crate::applications::approval::is_approval;
 use crate::failure::is_temporary;
 use crate::form::{Field, is_confirmed};
 use crate::page::accepted;
@@ -38,7 +40,7 @@ struct Home {
 
 /// The child's relation to the head, given a parent's. The child of the head's spouse need not be
 /// the head's.
-fn relation_of_child(parent: Relation) -> Option<Relation> {
+pub(crate) fn relation_of_child(parent: Relation) -> Option<Relation> {
     match parent {
         Relation::Head => Some(Relation::Child),
         Relation::Child => Some(Relation::Grandchild),
@@ -160,7 +162,7 @@ pub(super) fn fields(page: &Page, input: &Input) -> Vec<Field> {
     let [relation, text] = relation::fields(page, "joins.");
     let needs_text = input.number::<i32>("joins.relation") == Relation::Other as i32;
     let is_used = input.under("joins").any(|(name, _)| name != WITH);
-    vec![
+    let mut fields = vec![
         Field::heading("newborn.title"),
         Field::hidden(FOUND),
         Field::radios(WITH, "newborn.with", choices.into())
@@ -173,10 +175,35 @@ pub(super) fn fields(page: &Page, input: &Input) -> Vec<Field> {
             .shortcuts(&[])
             .hint("newborn.relation_hint"),
         if needs_text { text.required() } else { text },
-        Field::text("joins.number", "newborn.declaration")
-            .optional()
-            .hint("newborn.declaration_hint"),
-    ]
+    ];
+    if !is_approval(input) {
+        let number = Field::text("joins.number", "newborn.declaration");
+        fields.push(number.optional().hint("newborn.declaration_hint"));
+    }
+    fields
+}
+
+/// Chooses the household that an application names.
+pub(crate) fn choose(input: &mut Input, household: &v1::NewbornHousehold) {
+    let is_fathers = input.digits("father.pin") == household.other_pin;
+    input.set(WITH, if is_fathers { "father" } else { "mother" });
+    let [choice, text] = relation::answers(
+        household.relation(),
+        &household.relation_text,
+        v1::Sex::Unspecified,
+    );
+    input.set("joins.relation", choice);
+    input.set("joins.relation_text", text);
+}
+
+/// The household that [`look_up`] has found, for an approval.
+pub(crate) fn household(input: &Input) -> Option<v1::NewbornHousehold> {
+    let is_found = input.checked(WITH) && !input.checked("joined.problem");
+    is_found.then(|| v1::NewbornHousehold {
+        other_pin: input.get("joined.pin").to_owned(),
+        relation: input.number("joined.relation"),
+        relation_text: input.get("joined.relation_text").to_owned(),
+    })
 }
 
 /// The answers of the form that adds the child to the household.
@@ -215,7 +242,8 @@ fn hash(text: &str) -> String {
 pub(super) async fn register(page: &Page, birth: &Input, child: &v1::Accepted) -> Html {
     let id = hash(birth.get("key"));
     let record = page.holder(&child.pin).await;
-    let mut has_home = record.as_ref().is_some_and(|it| it.residence.is_some());
+    let mut has_home = record.as_ref().is_some_and(|it| it.residence.is_some())
+        || is_approval(birth) && birth.checked(WITH);
     let (mut answers, mut failure) = (answers(page, birth), None);
     if !has_home && birth.checked(WITH) {
         answers.set("pin", &child.pin);

@@ -9,7 +9,7 @@ use super::relatives;
 use crate::form::Field;
 use crate::{Input, Page, person, ui};
 
-pub(super) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
+pub(crate) fn control(page: &Page, input: &Input, entry: Entry) -> Field {
     let (info, path) = (entry.field.info(), &entry.path());
     let label = &match info.kind {
         FieldKind::Contact => format!("field.{}", entry.part),
@@ -74,7 +74,7 @@ pub(super) fn name_warnings(page: &Page, input: &Input) -> Html {
 }
 
 /// The form's values for a record.
-pub(super) fn filled(mut data: v1::PersonData) -> Input {
+pub(crate) fn filled(mut data: v1::PersonData) -> Input {
     let mut input = Input::default();
     for entry in Entry::all() {
         let path = &entry.path();
@@ -91,7 +91,7 @@ pub(super) fn filled(mut data: v1::PersonData) -> Input {
 }
 
 /// Copies into `data` those of the entries that the officer has changed.
-pub(super) fn apply_edits(
+pub(crate) fn apply_edits(
     data: &mut v1::PersonData,
     input: &Input,
     entries: impl Iterator<Item = Entry>,

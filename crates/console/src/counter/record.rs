@@ -26,6 +26,7 @@ pub(super) async fn show(page: Page, Path(id): Path<u64>) -> Reply {
     notices.push(Box::pin(super::parent_bars::notice(&page, &subject, &offers)).await?);
     if person::number(&subject) == subject.pin {
         notices.push(requests::notice(&page, &subject.pin).await);
+        notices.push(Box::pin(crate::applications::notice(&page, &subject.pin)).await);
         notices.push(moves::notice(&page, &subject.pin).await);
     }
     let body = html! {

@@ -34,14 +34,25 @@ pub(super) fn take(_: &Page, input: &mut Input) -> Draft {
     (fields, Kind::RequestCorrection(request.into()))
 }
 
-/// A person's open request, with a link to the reply form.
+/// The address of the reply form.
+pub(crate) fn path(request: &v1::Correction) -> String {
+    format!(
+        "/console/tasks/requests/{}/{}",
+        request.person_id, request.number
+    )
+}
+
+/// A person's open requests, each with a link to its reply form.
 pub(super) async fn notice(page: &Page, pin: &str) -> Html {
-    let all = read(page, pin).await.unwrap_or_default();
+    open(page, &read(page, pin).await.unwrap_or_default())
+}
+
+fn open(page: &Page, all: &[v1::Correction]) -> Html {
     html! {
         @for it in all.iter().filter(|it| it.resolved_ms == 0) {
             p.notice.warn {
                 strong { (page.tf("civil.open_request", &[&ui::time(it.requested_ms)])) } " “" (it.text) "” "
-                a href={ "/console/tasks/requests/" (it.person_id) "/" (it.number) } { (page.t("tasks.reply")) }
+                a href=(path(it)) { (page.t("tasks.reply")) }
             }
         }
     }
@@ -69,10 +80,9 @@ pub(super) async fn resolve(
     let subject = page.person(id).await?;
     // Merged records can each have a request with this number. The open one is meant.
     let all = read(&page, &subject.pin).await?.into_iter();
-    let request = all
-        .filter(|it| it.number == number)
-        .min_by_key(|it| it.resolved_ms)
-        .ok_or(Failure::NotFound)?;
+    let (numbered, others): (Vec<_>, Vec<_>) = all.partition(|it| it.number == number);
+    let request = numbered.into_iter().min_by_key(|it| it.resolved_ms);
+    let request = request.ok_or(Failure::NotFound)?;
     let changes = Box::pin(changes_since(&page, &subject, request.requested_ms)).await?;
     let is_unchanged = ui::is_empty(&changes);
     let intro = html! {
@@ -86,6 +96,7 @@ pub(super) async fn resolve(
             (changes)
             p { (page.t("tasks.reply_help")) " " a href={ (ui::person_path(id)) "/correct" } { (page.t("tasks.correct_first")) } }
         }
+        (open(&page, &others))
     };
     input.suggest("document.kind", DocumentKind::Other.code());
     let upheld = if is_unchanged {

@@ -5,6 +5,7 @@ use banyan_domain::CommandName;
 use banyan_wire::v1;
 use maud::html;
 
+use crate::applications::approval;
 use crate::{Input, Page, attachments, documents, effects, person, ui};
 
 /// Says what was saved, for whom and by whom, and what to do next.
@@ -82,7 +83,7 @@ pub(crate) async fn saved(
         .grid {
             section.card.no-print {
                 h2 { (page.t("saved.next")) }
-                p { (next.unwrap_or(page.t("saved.file"))) }
+                (approval::saved(page, input).unwrap_or_else(|| html! { p { (next.unwrap_or(page.t("saved.file"))) } }))
                 @if let (Some(command), Some(it)) = (command, &subject) { (documents::for_command(page, *command, it.person_id)) }
                 (household)
                 @if is_behind { p.notice.warn { (page.t("saved.behind")) } } @else { (attachments::offer(page, accepted)) }

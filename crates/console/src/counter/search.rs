@@ -53,7 +53,8 @@ fn parse(text: &str) -> Result<Query, &'static str> {
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {
     page.require(OFFICES)?;
-    if let Some(item) = crate::outbox::find(input.get("query")) {
+    let typed = input.get("query");
+    if let Some(item) = crate::applications::find(typed).or_else(|| crate::outbox::find(typed)) {
         return Ok(ui::redirect(&item));
     }
     if input.posted {

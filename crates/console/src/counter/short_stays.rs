@@ -144,7 +144,7 @@ pub(super) fn amend<const WITHDRAWN: bool>(
 }
 
 /// Reads a date and a time in Viet Nam, in either order. The time is `21:30`, `21h30` or `21h`.
-fn moment(text: &str) -> Option<i64> {
+pub(crate) fn moment(text: &str) -> Option<i64> {
     let read = |day: &str, time: &str| {
         let day = date_from_wire(&banyan_wire::text::date(day).ok()?, "").ok()?;
         let (hour, minute) = time.split_once([':', 'h', 'g'])?;

@@ -87,6 +87,17 @@ pub(super) fn end(page: &Page, input: &mut Input) -> Draft {
     (fields, Kind::EndStay(end.into()))
 }
 
+/// Fills in [`end`] so that [`offer_ending`] keeps the choices.
+pub(super) fn restore_ending(input: &mut Input, end: &v1::EndStay) {
+    input.set("pin", &end.pin);
+    input.set(OFFERED, &end.pin);
+    input.set("from", ui::date(end.from.as_ref()));
+    input.set("last_day", ui::date(end.last_day.as_ref()));
+    for other in &end.others {
+        input.set(&format!("others.{other}"), "on");
+    }
+}
+
 /// The choices that the record adds to [`end`]: which stay, and who else leaves. An officer who has
 /// just typed the PIN sees them before the review.
 pub(super) async fn offer_ending(page: &Page, input: &mut Input) -> Vec<Field> {
@@ -113,7 +124,7 @@ pub(super) async fn offer_ending(page: &Page, input: &mut Input) -> Vec<Field> {
         fields.push(Field::radios("from", "homes.which_stay", stays));
     }
     let others = residence.lodged_with.iter().filter(|it| !it.pin.is_empty());
-    let others = Vec::from_iter(others.map(|other| {
+    let mut others = Vec::from_iter(others.map(|other| {
         let label = ui::join(" · ", [ui::name(other.name.as_ref()), other.pin.clone()]);
         (other.pin.clone(), label)
     }));
@@ -127,6 +138,15 @@ pub(super) async fn offer_ending(page: &Page, input: &mut Input) -> Vec<Field> {
         }
         let current = residence.temporary.as_ref().filter(|_| has_several);
         input.set("from", ui::date(current.and_then(|it| it.since.as_ref())));
+    }
+    // An application can name somebody who does not share the stay. The officer must see that.
+    for pin in input.ticked("others") {
+        if others.iter().all(|(listed, _)| *listed != pin) {
+            others.push((pin.clone(), pin));
+        }
+    }
+    if !has_several && input.checked("from") {
+        fields.push(Field::date("from", "counter.first_day").optional());
     }
     if !others.is_empty() {
         let others = Field::checks("others", "homes.others", others);

@@ -9,6 +9,7 @@ use crate::i18n::tests::sources;
 
 const SAMPLES: &str = concat!(
     include_str!("../../tests/browser/reviews/administration.mjs"),
+    include_str!("../../tests/browser/reviews/applications.mjs"),
     include_str!("../../tests/browser/reviews/cards.mjs"),
     include_str!("../../tests/browser/reviews/counter.mjs"),
     include_str!("../../tests/browser/reviews/mistakes.mjs"),
@@ -52,6 +53,21 @@ fn every_form_has_a_sample_of_its_review() {
     assert!(
         missing.is_empty(),
         "missing from tests/browser/reviews: {missing:?}"
+    );
+}
+
+#[test]
+fn every_command_that_can_be_applied_for_has_a_sample_of_its_approval() {
+    let proto = include_str!("../../../../proto/banyan/v1/registry.proto");
+    let message = proto.split_once("message AppliedCommand {").unwrap().1;
+    let lines = message.split_once('}').unwrap().0.lines();
+    let mut kinds =
+        Vec::from_iter(lines.filter_map(|it| it.split_once(" = ")?.0.rsplit(' ').next()));
+    assert!(kinds.contains(&"register_birth"));
+    kinds.retain(|kind| !SAMPLES.contains(&format!("approval({kind:?},")));
+    assert!(
+        kinds.is_empty(),
+        "missing from tests/browser/reviews: {kinds:?}"
     );
 }
 

@@ -25,10 +25,11 @@ pub(crate) fn source_fields(page: &Page, command: Name, input: &mut Input) -> Ve
         input.suggest(name, choices.first().map_or("", |(value, _)| value));
     }
     let mut number = Field::text("document.number", "field.document_number");
-    // A host gives notice by telephone or in person, usually without a numbered paper.
+    // A host gives notice by telephone or in person, usually without a numbered paper. A reply to a
+    // citizen has none either.
     if matches!(
         command,
-        Name::NotifyStay | Name::AmendStay | Name::WithdrawStay
+        Name::NotifyStay | Name::AmendStay | Name::WithdrawStay | Name::ResolveCorrection
     ) {
         number = number.optional();
         let is_sent = matches!(input.get("step"), "check" | "review" | "confirm" | "queue");

@@ -53,7 +53,8 @@ pub(super) const STEPS: &[(&str, &str)] = &[
          directory.not_barred merge.other_changed subscription.not_paused subscription.secret \
          subscription.unknown subscription.not_parked subscription.not_failing \
          subscription.no_topic void.not_requested revert.not_found revert.not_requested \
-         move.unknown move.closed attachment.no_event attachment.unknown",
+         move.unknown move.closed attachment.no_event attachment.unknown APPLICATION_REFUSED \
+         application.not_now application.no_file",
     ),
     (
         "next_step.wait",
@@ -97,7 +98,7 @@ pub(super) const STEPS: &[(&str, &str)] = &[
         "CONFIRMATION_REFUSED document.closed document.not_living document.unidentified \
          document.no_pin document.no_death document.no_marriage document.status_disputed \
          document.status_inferred document.no_residence document.no_application \
-         document.not_for_parents",
+         document.not_for_parents application.no_stay",
     ),
     (
         "next_step.merge",

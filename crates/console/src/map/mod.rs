@@ -18,11 +18,19 @@ pub(crate) const GROUP: Group = Group {
     routes,
     messages: include_str!("messages.txt"),
     style: include_str!("style.css"),
-    navigation: &[Link {
-        label: "map.nav",
-        path: PATH,
-        roles: &["registrar", "centre", "planner"],
-    }],
+    navigation: &[
+        Link {
+            label: "map.nav",
+            path: PATH,
+            roles: &["registrar", "centre", "planner"],
+        },
+        // Offices find this among their reports. It comes second, so that a planner starts on the map.
+        Link {
+            label: "report.applications",
+            path: "/console/reports/applications",
+            roles: &["planner"],
+        },
+    ],
     ..Group::EMPTY
 };
 

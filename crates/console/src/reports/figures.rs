@@ -1,11 +1,10 @@
 //! The monthly report and the data quality report.
 
-use banyan_domain::statistics::FIRST_YEAR;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Html, html};
 
 use super::frame::{self, REPORTS};
-use crate::filter::{self, Filter, Output};
+use crate::filter::{Filter, Output};
 use crate::form::Field;
 use crate::{Input, Page, Reply, download, ui};
 
@@ -54,20 +53,15 @@ fn form(page: &Page, input: &Input, title: &'static str, fields: Vec<Field>) -> 
 pub(super) async fn monthly(page: Page, mut input: Input) -> Reply {
     let fields = vec![
         frame::unit_field(&page, &mut input)?,
-        Field::text("month", "report.month"),
+        frame::month_field(&page, &mut input),
     ];
-    let today = page.today();
-    input.suggest("month", format!("{:02}/{}", today.month, today.year));
     let result = month(&page, &input).await;
     Ok(form(&page, &input, "report.monthly", fields).render(&page, &input, result))
 }
 
 async fn month(page: &Page, input: &Input) -> Result<Output, ErrorDetail> {
     let current = (page.today().year, page.today().month);
-    let (year, month) = banyan_reports::parse_month(input.get("month"))
-        .ok()
-        .filter(|it| (1..=12).contains(&it.1) && ((FIRST_YEAR.into(), 1)..=current).contains(it))
-        .ok_or_else(|| filter::invalid("month", "filter_bad_month"))?;
+    let (year, month) = frame::month(page, input)?;
     let unit = input.get("unit");
     let report = page
         .call(v1::GetMonthlyReportRequest {

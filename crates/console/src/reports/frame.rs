@@ -3,22 +3,29 @@
 use std::iter::successors;
 
 use banyan_domain::AreaCode;
+use banyan_domain::statistics::FIRST_YEAR;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Html, html};
 
 use crate::form::Field;
-use crate::{Failure, Input, Page, ui};
+use crate::{Failure, Input, Page, filter, ui};
 
-pub(super) const REPORTS: [(&str, &str); 3] = [
+pub(super) const REPORTS: [(&str, &str); 4] = [
     ("report.monthly", "/console/reports"),
+    ("report.applications", "/console/reports/applications"),
     ("report.quality", "/console/reports/quality"),
     ("report.scan", "/console/reports/duplicates"),
 ];
 
-/// Sets `unit` to a unit in force, by default the officer's own, and returns its control. The
-/// centre is offered every province, and the subunits of the chosen one.
+/// [`unit_choice`] on a page that is only for offices.
 pub(super) fn unit_field(page: &Page, input: &mut Input) -> Result<Field, Failure> {
     page.require(super::OFFICES)?;
+    unit_choice(page, input)
+}
+
+/// Sets `unit` to a unit in force, by default the officer's own, and returns its control. The
+/// centre is offered every province, and the subunits of the chosen one.
+pub(super) fn unit_choice(page: &Page, input: &mut Input) -> Result<Field, Failure> {
     let known = page.service().units()?;
     let units = known.list();
     let own = page
@@ -53,6 +60,22 @@ pub(super) fn unit_field(page: &Page, input: &mut Input) -> Result<Field, Failur
         )
     });
     Ok(Field::select("unit", "map.unit", choices.collect()))
+}
+
+/// The control for a report's month, by default the present one.
+pub(super) fn month_field(page: &Page, input: &mut Input) -> Field {
+    let today = page.today();
+    input.suggest("month", format!("{:02}/{}", today.month, today.year));
+    Field::text("month", "report.month")
+}
+
+/// The year and month in [`month_field`].
+pub(super) fn month(page: &Page, input: &Input) -> Result<(u32, u32), ErrorDetail> {
+    let current = (page.today().year, page.today().month);
+    banyan_reports::parse_month(input.get("month"))
+        .ok()
+        .filter(|it| (1..=12).contains(&it.1) && ((FIRST_YEAR.into(), 1)..=current).contains(it))
+        .ok_or_else(|| filter::invalid("month", "filter_bad_month"))
 }
 
 /// Tabs that keep the unit, from message keys and paths.

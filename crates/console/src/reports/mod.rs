@@ -1,5 +1,6 @@
 //! Lists of persons and reports on a unit, for wards, provinces and the centre.
 
+mod applications;
 mod columns;
 mod duplicates;
 mod figures;
@@ -42,6 +43,10 @@ fn routes() -> Router<Console> {
         .route("/console/lists/{name}", get_post(lists::show))
         .route("/console/lists/household/{person}", get(lists::household))
         .route("/console/reports", get_post(figures::monthly))
+        .route(
+            "/console/reports/applications",
+            get_post(applications::show),
+        )
         .route("/console/reports/quality", get_post(figures::quality))
         .route("/console/reports/duplicates", get_post(duplicates::show))
 }

@@ -5,7 +5,7 @@ use maud::{Html, html};
 
 use super::{CARDS, RECENT_HEADS, RECORDS, Tab, Work, path, recent};
 use crate::counter::{OFFICES, jobs, search, tasks};
-use crate::{Page, Reply, drafts, import, outbox, ui};
+use crate::{Page, Reply, applications, drafts, import, outbox, ui};
 
 const RECENT_SHOWN: usize = 5;
 
@@ -38,6 +38,7 @@ pub(super) async fn show(page: Page) -> Reply {
 
 async fn queues(page: &Page, work: &Work) -> Html {
     let (moves, quality) = (tasks::moves(page).await, quality(page).await);
+    let applications = Box::pin(applications::urgent(page)).await;
     let referrals = Vec::from_iter(Box::pin(import::referrals_tab(page)).await);
     let groups = [
         (
@@ -56,7 +57,12 @@ async fn queues(page: &Page, work: &Work) -> Html {
         }
     });
     html! {
-        @if ui::is_empty(&waiting) { p.muted { (page.t("start.nothing")) } } @else { .grid.today { (waiting) } }
+        (applications)
+        @if !ui::is_empty(&waiting) {
+            .grid.today { (waiting) }
+        } @else if ui::is_empty(&applications) {
+            p.muted { (page.t("start.nothing")) }
+        }
         @if !ui::is_empty(&empty) { details { summary { (page.t("start.empty_queues")) } .grid.today { (empty) } } }
     }
 }

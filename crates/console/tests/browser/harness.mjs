@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
+import { randomInt, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:http2";
@@ -121,7 +121,7 @@ class Cluster {
    */
   async api(path, body, principal = "centre@central") {
     const [host] = await this.#addresses();
-    const headers = { "content-type": "application/json" };
+    const headers = { "content-type": "application/json", "idempotency-key": randomUUID() };
     const options = { method: "POST", headers, ...(await this.#credentials(principal)) };
     const call = request(`https://${host}:23601/api/v1/${path}`, options);
     const [response] = await once(call.end(JSON.stringify(body)), "response");

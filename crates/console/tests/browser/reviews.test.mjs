@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { startCluster } from "./harness.mjs";
 import { startReceiver } from "./receiver.mjs";
 import { administration } from "./reviews/administration.mjs";
+import { APPLICATIONS } from "./reviews/applications.mjs";
 import { CARDS } from "./reviews/cards.mjs";
 import { JOBS } from "./reviews/counter.mjs";
 import { Driver } from "./reviews/driver.mjs";
@@ -16,7 +17,7 @@ test("the review is what is saved", async (t) => {
   const receiver = await startReceiver(t, cluster);
   await populate(cluster);
   const driver = new Driver(cluster);
-  for (const sample of [...JOBS, ...MISTAKES, ...CARDS, ...administration(receiver)]) {
+  for (const sample of [...JOBS, ...MISTAKES, ...CARDS, ...APPLICATIONS, ...administration(receiver)]) {
     await t.test(sample.name, () => driver.check(sample));
   }
 });

@@ -1,6 +1,7 @@
 //! What a page offers can be done, and a status is shown as the pipeline decides it.
 
 mod accounts;
+mod applications;
 mod records;
 mod samples;
 
@@ -188,7 +189,7 @@ fn a_referral_leads_to_a_request_only_if_the_record_takes_one() {
     let records = records::register(&api);
     for (title, advice) in [
         ("dead", "To pass the case on"),
-        ("requester", "is already open"),
+        ("requester", "as many open requests"),
         ("without a PIN", "Open the record"),
         ("closed", "the record that was kept"),
     ] {

@@ -7,6 +7,7 @@ use maud::{Html, html};
 
 use super::members::{ASKS, MEMBER_PARTS, NUMBER, set_member};
 use super::read_members;
+use crate::applications::approval;
 use crate::counter::events::Draft;
 use crate::counter::{moves, tenants};
 use crate::{Failure, Input, Page, relation, ui};
@@ -27,7 +28,9 @@ pub(in crate::counter) async fn prepare(
     input.set(ASKS, "");
     let (_, kind) = draft(page, input);
     let is_stay = matches!(kind, v1::command::Kind::RegisterStay(_));
-    let outcome = page.dry_run(input.get("key"), input.command(kind)).await;
+    let outcome = page
+        .dry_run(input.get("key"), approval::command(input, kind))
+        .await;
     // The key is used if an earlier attempt has saved this form as a request.
     let asks = outcome.as_ref().is_err_and(|detail| {
         let mut causes = detail.causes.iter();
@@ -42,7 +45,9 @@ pub(in crate::counter) async fn prepare(
         // The old ward learns of a move only from a request, even if it need not confirm it.
         input.set(ASKS, "on");
         let (_, request) = draft(page, input);
-        let outcome = page.dry_run(input.get("key"), input.command(request)).await;
+        let outcome = page
+            .dry_run(input.get("key"), approval::command(input, request))
+            .await;
         let effects = outcome.ok().and_then(|accepted| accepted.effects);
         if effects.is_none_or(|it| it.move_waits) {
             input.set(ASKS, "");
@@ -77,9 +82,20 @@ pub(in crate::counter) async fn head_notice(
 
 /// Leaves out the dead. Without the head, the officer has to name another.
 fn repeat(earlier: v1::Move, input: &mut Input) {
-    let request = earlier.request.unwrap_or_default();
-    let persons = request.members.into_iter().zip(earlier.movers).enumerate();
-    for (at, (named, _)) in persons.filter(|(_, (_, it))| it.state() != v1::MoverState::Gone) {
+    let mut request = earlier.request.unwrap_or_default();
+    for (named, mover) in request.members.iter_mut().zip(earlier.movers) {
+        if mover.state() == v1::MoverState::Gone {
+            *named = v1::Newcomer::default();
+        }
+    }
+    restore(input, request);
+    let document = earlier.document.unwrap_or_default();
+    input.set("document.number", document.number);
+}
+
+/// Fills in a request, except for its first day and the consent.
+pub(in crate::counter) fn restore(input: &mut Input, request: v1::RequestMove) {
+    for (at, named) in request.members.into_iter().enumerate() {
         let sex = relation::sex_in_pin(&named.pin);
         let [choice, text] = relation::answers(named.relation(), &named.relation_text, sex);
         let row = [named.pin, choice, text];
@@ -96,8 +112,4 @@ fn repeat(earlier: v1::Move, input: &mut Input) {
     input.set("until", ui::date(request.until.as_ref()));
     input.set(NUMBER, request.number);
     tenants::set_host(input, request.host.as_ref());
-    input.set(
-        "document.number",
-        earlier.document.unwrap_or_default().number,
-    );
 }

@@ -50,7 +50,7 @@ pub(in crate::counter) async fn show(page: Page, input: Input) -> Reply {
             @if request.may_refuse { a.button.secondary href=(step("refuse")) { (page.t("moves.refuse")) } }
             @if request.may_withdraw { a.button.secondary href=(step("withdraw")) { (page.t("moves.withdraw")) } }
             @if is_incoming && tone == "bad" {
-                a.button href={ "/console/counter/" (form_of(&request).0) "?again=" (request.number) } { (page.t("moves.again")) }
+                a.button href={ "/console/counter/" (form_of(&request.request.clone().unwrap_or_default()).0) "?again=" (request.number) } { (page.t("moves.again")) }
             }
             @if !request.may_confirm && (!is_incoming || page.actor().role.area().is_none()) {
                 a.button href={ (LISTS[0].2) "&next=1" } { (page.t("queue.start")) }
@@ -140,7 +140,7 @@ async fn details(page: &Page, request: &v1::Move) -> Html {
         .iter()
         .flat_map(|it| [page.t(it.kind().as_str_name()), &it.number]);
     let facts = [
-        ("moves.kind", page.t(form_of(request).1).to_owned()),
+        ("moves.kind", page.t(form_of(&asked).1).to_owned()),
         ("counter.new_address", page.destination(request)),
         ("moves.host", host),
         ("field.household_number", asked.number.clone()),

@@ -52,6 +52,10 @@ fn reason_codes() -> Vec<String> {
         family("card", cards::CardRule::ALL),
         family("directory", directory::DirectoryRule::ALL),
         family("move", moves::MoveRule::ALL),
+        family(
+            "application",
+            banyan_domain::applications::ApplicationRule::ALL,
+        ),
         family("attachment", attachments::AttachmentRule::ALL),
         declared(&domain, "Denial", "denial"),
         declared(&domain, "RowDoubt", "row"),

@@ -29,6 +29,7 @@ const purpose = (round) => ({
   "entry.terms.card_status": round === 0,
   "entry.purpose.biometric_verify": round === 0,
   "entry.purpose.biometric_identify": round === 0,
+  "entry.terms.files_applications": round === 0,
   "entry.purpose.daily_limit": `90${round}`,
   "entry.purpose.miss_limit": `20${round}`,
   "entry.terms.max_staleness_seconds": `1${round}`,

@@ -173,19 +173,22 @@ export class Driver {
     let form = await request(await this.#address(sample.open));
     assert.ok(form.action, `no form: ${form.text}`);
     if (sample.title) assert.equal(form.title, sample.title);
+    const first = form;
+    if (sample.isApproval) assert.ok(first.isReview, `no review: ${first.problem || first.text}`);
     const values = {};
-    for (const [name, it] of Object.entries({ ...this.#source(form), ...sample.values })) {
+    const source = sample.isApproval ? {} : this.#source(form);
+    for (const [name, it] of Object.entries({ ...source, ...sample.values })) {
       values[name] = expand(typeof it === "function" ? await it(this.#cluster) : it);
     }
     // Showing the form again loads the wards, and the fields that depend on other answers.
-    for (const step of ["edit", ...press]) form = await send(form, values, step);
+    for (const step of ["edit", ...press]) form = await send(form, sample.isApproval ? {} : values, step);
     assert.deepEqual(gaps(form, values, omit), []);
 
     for (const name of Object.keys(values).filter((it) => values[it].isCondition)) {
       const without = await send(form, { ...values, [name]: expand(false) }, "review");
       assert.ok(without.problem, `${name} is neither stored nor needed`);
     }
-    const review = await send(form, values, "review");
+    const review = sample.isApproval ? first : await send(form, values, "review");
     assert.ok(review.isReview, `no review: ${review.problem || review.text}`);
     const result = await send(review, { acknowledged: expand(true) }, "confirm");
     assert.ok(result.status === 200 && !result.isReview, `not saved: ${result.problem || result.text}`);

@@ -10,6 +10,7 @@
  * @property {Record<string, any>} [values] By the name of the control. The driver adds the source
  *   document. A plain value is typed or chosen, shown, and stored under the control's name. A
  *   function computes the value from the cluster.
+ * @property {boolean} [isApproval] The form opens on its review, with `values` already filled in.
  * @property {string[]} [press] The `step` of each button that adds fields.
  * @property {Record<string, string>} [omit] The reason for each control that stays as it is.
  * @property {Record<string, string>} [unread] The reason for each value that no read returns.

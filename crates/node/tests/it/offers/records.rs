@@ -179,11 +179,11 @@ impl Town<'_> {
         api.accepts(CENTRE, "record_death", json!({"pin": pin, "death": death}));
 
         let pin = self.add("requester", "Quang", BORN, "male");
-        api.accepts(
-            WARD,
-            "request_correction",
-            json!({"pin": pin, "text": "Wrong"}),
-        );
+        // As many as a record takes.
+        for item in 1..=5 {
+            let request = json!({"pin": pin, "text": format!("Item {item} is wrong")});
+            api.accepts(WARD, "request_correction", request);
+        }
 
         let pin = self.add("to be voided", "Sơn", BORN, "male");
         api.accepts(
