@@ -11,6 +11,7 @@ use prost_types::{DescriptorProto, FileDescriptorSet};
 /// Every file that this crate compiles, relative to the proto folder.
 const FILES: &[&str] = &[
     "banyan/v1/person.proto",
+    "banyan/v1/application.proto",
     "banyan/v1/attachment.proto",
     "banyan/v1/card.proto",
     "banyan/v1/directory.proto",

@@ -13,6 +13,7 @@
 //! command).
 #![deny(missing_docs)]
 
+pub mod applications;
 pub mod cards;
 pub mod civil;
 pub mod engine;

@@ -133,6 +133,8 @@ pub enum SeededBug {
     JointStepSkipped,
     /// A node accepts a leader whose log contradicts its committed entries.
     DivergenceIgnored,
+    /// An approval registers, but leaves its application open.
+    ApprovalLeavesOpen,
     /// After a restart, an outbox treats the items that were in flight as delivered.
     SentItemForgotten,
     /// An exported item is withdrawn without the centre, although a file may still deliver it.

@@ -7,6 +7,7 @@
 #![warn(clippy::let_underscore_must_use, clippy::unused_result_ok)]
 
 pub mod access;
+mod applications;
 pub mod cards;
 pub mod cluster;
 pub mod documents;

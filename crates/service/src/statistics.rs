@@ -95,7 +95,10 @@ pub(crate) async fn get_statistics(
 }
 
 /// A former unit is refused: it would overlap the units in force and allow more subtractions.
-fn unit_in_force(units: UnitsOn<'_>, code: &str) -> Result<Option<AreaCode>, FaultReason> {
+pub(crate) fn unit_in_force(
+    units: UnitsOn<'_>,
+    code: &str,
+) -> Result<Option<AreaCode>, FaultReason> {
     if code.is_empty() {
         return Ok(None);
     }

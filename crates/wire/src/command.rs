@@ -35,7 +35,7 @@ use crate::person::{
     related_to_wire, role_to_wire,
 };
 use crate::v1::{self, command::Kind};
-use crate::{directory, drafts, moves};
+use crate::{applications, directory, drafts, moves};
 
 pub(crate) use residence::{read_household_number, read_to_head, words};
 pub(crate) use units::read_reform;
@@ -77,86 +77,97 @@ pub fn command_from_wire(command: &v1::Command) -> Result<(CommandHead, Command)
         gather.add("legal_basis", reasons::CARDS_ONLY);
     }
     let document = gather.required("document", command.document.as_ref(), read_document);
-    let kind = gather.required("kind", command.kind.as_ref(), |_| Ok(()));
-    let read = command
-        .kind
-        .as_ref()
-        .filter(|_| kind.is_some())
-        .and_then(|kind| {
-            let read = match kind {
-                Kind::RegisterPerson(register) => read_register_person(register),
-                Kind::RegisterBirth(register) => read_register_birth(register),
-                Kind::CorrectPerson(correct) => read_correct_person(correct),
-                Kind::RecordDeath(record) => read_record_death(record),
-                Kind::AnnulDeath(annul) => read_annul_death(annul),
-                Kind::AllotPin(allot) => read_allot_pin(allot),
-                Kind::ReestablishPin(reestablish) => read_reestablish_pin(reestablish),
-                Kind::RegisterMarriage(link) => read_link(RelationshipKind::Marriage, link),
-                Kind::RecogniseParent(link) => read_link(RelationshipKind::Parentage, link),
-                Kind::RegisterAdoption(link) => read_link(RelationshipKind::Adoption, link),
-                Kind::AppointGuardian(link) => read_link(RelationshipKind::Guardianship, link),
-                Kind::EndMarriage(end) => read_end(RelationshipKind::Marriage, end),
-                Kind::EndParentage(end) => read_end(RelationshipKind::Parentage, end),
-                Kind::EndAdoption(end) => read_end(RelationshipKind::Adoption, end),
-                Kind::EndGuardianship(end) => read_end(RelationshipKind::Guardianship, end),
-                Kind::RegisterHousehold(register) => residence::read_household(register),
-                Kind::JoinHousehold(join) => residence::read_join(join),
-                Kind::RequestMove(request) => moves::read_request(request)
-                    .map(Box::new)
-                    .map(Command::RequestMove),
-                Kind::ConfirmMove(answer) => moves::read_answer(MoveAnswer::Confirm, answer),
-                Kind::RefuseMove(answer) => moves::read_answer(MoveAnswer::Refuse, answer),
-                Kind::WithdrawMove(answer) => moves::read_answer(MoveAnswer::Withdraw, answer),
-                Kind::EndResidence(end) => residence::read_end_residence(end),
-                Kind::RegisterStay(register) => residence::read_stay(register),
-                Kind::EndStay(end) => residence::read_end_stay(end),
-                Kind::NotifyStay(notify) => residence::read_notify(notify),
-                Kind::AmendStay(amend) => residence::read_amend(amend),
-                Kind::ReformUnits(reform) => units::read_command(reform),
-                Kind::ReportDuplicate(two) => duplicate::read(DuplicateStep::Report, two),
-                Kind::MergeRecords(two) => duplicate::read(DuplicateStep::Merge, two),
-                Kind::DismissDuplicate(two) => duplicate::read(DuplicateStep::Dismiss, two),
-                Kind::Card(card) => cards::read(card),
-                Kind::ConfigureCards(settings) => cards::read_settings(settings),
-                Kind::ChangeDirectory(change) => directory::read_change(change),
-                Kind::RequestCorrection(request) => directory::read_request(request),
-                Kind::ResolveCorrection(resolve) => directory::read_resolution(resolve),
-                Kind::SaveDraft(draft) => drafts::read_draft(draft)
-                    .map(Box::new)
-                    .map(Command::SaveDraft),
-                Kind::SearchApproval(approval) => directory::read_approval(approval),
-                Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
-                Kind::AttachScan(scan) => crate::attachments::read_attach(scan),
-                Kind::WithdrawScan(scan) => crate::attachments::read_withdraw(scan),
-                Kind::BarParent(bar) => parent_bar::read(true, bar),
-                Kind::LiftParentBar(bar) => parent_bar::read(false, bar),
-                Kind::NameOfficer(name) => officer::read(name),
-                Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
-                Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
-                Kind::WithdrawVoid(record) => void::read(VoidStep::Withdraw, record),
-                Kind::RevertEvent(event) => reversal::read(RevertStep::Revert, event),
-                Kind::RequestRevert(event) => reversal::read(RevertStep::Request, event),
-                Kind::WithdrawRevert(event) => reversal::read(RevertStep::Withdraw, event),
-                Kind::CorrectDocument(correct) => reversal::read_correction(correct),
-                Kind::WithdrawReform(reform) => reversal::read_withdrawal(reform),
-                Kind::MergeWithChoices(merge) => duplicate::read_choices(merge),
-                Kind::MarryForeigner(spouse) => unregistered::read_foreigner(spouse, false),
-                Kind::RecogniseForeignParent(parent) => unregistered::read_foreigner(parent, true),
-                Kind::EndNamedMarriage(end) => unregistered::read_end(end),
-                Kind::RecordUnidentifiedDeath(death) => unregistered::read_death(death),
-                Kind::PartRecords(two) => duplicate::read(DuplicateStep::Part, two),
-            };
-            gather.nested("", read)
-        });
+    let (approval, read) = match &command.kind {
+        Some(Kind::ApproveApplication(approve)) => gather
+            .nested("", applications::read_approval(approve))
+            .unzip(),
+        Some(kind) => (None, gather.nested("", read_kind(kind))),
+        None => {
+            gather.missing("kind");
+            (None, None)
+        }
+    };
     let whole = move || {
         let head = CommandHead {
             office: office?,
             legal_basis: legal_basis?,
             document: document?,
+            approval: approval.map(Box::new),
         };
         Some((head, read?))
     };
     gather.finish(whole())
+}
+
+/// Reads a command without its head.
+pub(crate) fn read_kind(kind: &Kind) -> Result<Command, Faults> {
+    match kind {
+        Kind::RegisterPerson(register) => read_register_person(register),
+        Kind::RegisterBirth(register) => read_register_birth(register),
+        Kind::CorrectPerson(correct) => read_correct_person(correct),
+        Kind::RecordDeath(record) => read_record_death(record),
+        Kind::AnnulDeath(annul) => read_annul_death(annul),
+        Kind::AllotPin(allot) => read_allot_pin(allot),
+        Kind::ReestablishPin(reestablish) => read_reestablish_pin(reestablish),
+        Kind::RegisterMarriage(link) => read_link(RelationshipKind::Marriage, link),
+        Kind::RecogniseParent(link) => read_link(RelationshipKind::Parentage, link),
+        Kind::RegisterAdoption(link) => read_link(RelationshipKind::Adoption, link),
+        Kind::AppointGuardian(link) => read_link(RelationshipKind::Guardianship, link),
+        Kind::EndMarriage(end) => read_end(RelationshipKind::Marriage, end),
+        Kind::EndParentage(end) => read_end(RelationshipKind::Parentage, end),
+        Kind::EndAdoption(end) => read_end(RelationshipKind::Adoption, end),
+        Kind::EndGuardianship(end) => read_end(RelationshipKind::Guardianship, end),
+        Kind::RegisterHousehold(register) => residence::read_household(register),
+        Kind::JoinHousehold(join) => residence::read_join(join),
+        Kind::RequestMove(request) => moves::read_request(request)
+            .map(Box::new)
+            .map(Command::RequestMove),
+        Kind::ConfirmMove(answer) => moves::read_answer(MoveAnswer::Confirm, answer),
+        Kind::RefuseMove(answer) => moves::read_answer(MoveAnswer::Refuse, answer),
+        Kind::WithdrawMove(answer) => moves::read_answer(MoveAnswer::Withdraw, answer),
+        Kind::EndResidence(end) => residence::read_end_residence(end),
+        Kind::RegisterStay(register) => residence::read_stay(register),
+        Kind::EndStay(end) => residence::read_end_stay(end),
+        Kind::NotifyStay(notify) => residence::read_notify(notify),
+        Kind::AmendStay(amend) => residence::read_amend(amend),
+        Kind::ReformUnits(reform) => units::read_command(reform),
+        Kind::ReportDuplicate(two) => duplicate::read(DuplicateStep::Report, two),
+        Kind::MergeRecords(two) => duplicate::read(DuplicateStep::Merge, two),
+        Kind::DismissDuplicate(two) => duplicate::read(DuplicateStep::Dismiss, two),
+        Kind::Card(card) => cards::read(card),
+        Kind::ConfigureCards(settings) => cards::read_settings(settings),
+        Kind::ChangeDirectory(change) => directory::read_change(change),
+        Kind::RequestCorrection(request) => directory::read_request(request),
+        Kind::ResolveCorrection(resolve) => directory::read_resolution(resolve),
+        Kind::SaveDraft(draft) => drafts::read_draft(draft)
+            .map(Box::new)
+            .map(Command::SaveDraft),
+        Kind::SearchApproval(approval) => directory::read_approval(approval),
+        Kind::ReservePin(reserve) => drafts::read_reservation(reserve),
+        Kind::AttachScan(scan) => crate::attachments::read_attach(scan),
+        Kind::WithdrawScan(scan) => crate::attachments::read_withdraw(scan),
+        Kind::BarParent(bar) => parent_bar::read(true, bar),
+        Kind::LiftParentBar(bar) => parent_bar::read(false, bar),
+        Kind::NameOfficer(name) => officer::read(name),
+        Kind::RequestVoid(record) => void::read(VoidStep::Request, record),
+        Kind::ConfirmVoid(record) => void::read(VoidStep::Confirm, record),
+        Kind::WithdrawVoid(record) => void::read(VoidStep::Withdraw, record),
+        Kind::RevertEvent(event) => reversal::read(RevertStep::Revert, event),
+        Kind::RequestRevert(event) => reversal::read(RevertStep::Request, event),
+        Kind::WithdrawRevert(event) => reversal::read(RevertStep::Withdraw, event),
+        Kind::CorrectDocument(correct) => reversal::read_correction(correct),
+        Kind::WithdrawReform(reform) => reversal::read_withdrawal(reform),
+        Kind::MergeWithChoices(merge) => duplicate::read_choices(merge),
+        Kind::MarryForeigner(spouse) => unregistered::read_foreigner(spouse, false),
+        Kind::RecogniseForeignParent(parent) => unregistered::read_foreigner(parent, true),
+        Kind::EndNamedMarriage(end) => unregistered::read_end(end),
+        Kind::RecordUnidentifiedDeath(death) => unregistered::read_death(death),
+        Kind::PartRecords(two) => duplicate::read(DuplicateStep::Part, two),
+        Kind::ApplicationStep(step) => applications::read_step(step),
+        Kind::ApproveApplication(approve) => {
+            applications::read_approval(approve).map(|(_, command)| command)
+        }
+    }
 }
 
 fn read_register_person(register: &v1::RegisterPerson) -> Result<Command, Faults> {
@@ -378,11 +389,14 @@ pub fn command_to_wire(head: &CommandHead, command: &Command) -> v1::Command {
         office: head.office.as_str().to_owned(),
         legal_basis: head.legal_basis.code(),
         document: Some(document_to_wire(&head.document)),
-        kind: Some(kind_to_wire(command)),
+        kind: Some(match &head.approval {
+            Some(approval) => applications::approval_to_kind(approval, kind_to_wire(command)),
+            None => kind_to_wire(command),
+        }),
     }
 }
 
-fn kind_to_wire(command: &Command) -> Kind {
+pub(crate) fn kind_to_wire(command: &Command) -> Kind {
     match command {
         Command::RegisterPerson(register) | Command::ImportPerson(register, _) => {
             Kind::RegisterPerson(Box::new(v1::RegisterPerson {
@@ -478,6 +492,7 @@ fn kind_to_wire(command: &Command) -> Kind {
         Command::Queued(queued) => kind_to_wire(&queued.command),
         Command::OfUpdate(command, _) => kind_to_wire(command),
         Command::Attachment(scan) => crate::attachments::to_kind(scan),
+        Command::Application(step) => applications::step_to_kind(step),
         Command::VoidRecord(record) => void::to_kind(record),
         Command::RevertEvent(event) => reversal::to_kind(event),
         Command::CorrectDocument(correct) => reversal::correction_to_kind(correct),

@@ -53,6 +53,7 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     terms.max_staleness_seconds = Some(given.max_staleness_seconds).filter(|it| *it > 0);
     terms.card_status = given.card_status;
     terms.by_cmnd = given.by_cmnd;
+    terms.files_applications = given.files_applications;
     terms.fold_names = given.fold_names;
     terms.customers_only = given.customers_only;
     terms.citizens_may_end = given.citizens_may_end;
@@ -75,6 +76,7 @@ fn terms_to_wire(terms: &Terms) -> v1::Terms {
         office: terms.office.as_ref().map_or("", Office::as_str).into(),
         card_status: terms.card_status,
         by_cmnd: terms.by_cmnd,
+        files_applications: terms.files_applications,
         fold_names: terms.fold_names,
         customers_only: terms.customers_only,
         listing_days: terms.listing_days.map_or(0, u32::from),

@@ -6,6 +6,7 @@
 
 mod accepted;
 pub mod access;
+pub mod applications;
 pub mod attachments;
 pub mod biometrics;
 pub mod cards;

@@ -15,6 +15,7 @@
 //! - [`unsent`] lets an answer keep its place among those under way until it has been sent.
 #![deny(missing_docs)]
 
+pub mod applications;
 pub mod attachments;
 pub mod backup;
 pub mod bounded;

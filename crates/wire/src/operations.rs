@@ -285,6 +285,40 @@ macro_rules! operations {
                     = change_follower in sharing::feed::followers: CITIZENS, Writes, leader, public,
                     "/followers/change", unary, other, nothing, current;
             }
+            Applications {
+                /// Files an application. A retry with the same key returns the same one.
+                FileApplication(FileApplicationRequest) -> FileApplicationResponse
+                    = file_application in applications::steps: APPLY, Writes, leader, personal,
+                    "/applications/file", unary, other, "application", current;
+                /// Agrees to an application or declines it; or adds to one's own, or withdraws it.
+                AnswerApplication(AnswerApplicationRequest) -> AnswerApplicationResponse
+                    = answer_application in applications::steps: APPLY, Writes, leader, personal,
+                    "/applications/answer", unary, other, "application", current;
+                /// Asks for more, refuses, invites a couple or records a paper consent.
+                DecideApplication(DecideApplicationRequest) -> DecideApplicationResponse
+                    = decide_application in applications::steps: OFFICES, Writes, leader, personal,
+                    "/applications/decide", unary, other, "application", current;
+                /// Lists a citizen's applications and requests for agreement, or an office's.
+                ListApplications(ListApplicationsRequest) -> ListApplicationsResponse
+                    = list_applications in applications::lists: READ_APPLICATIONS, Reads, read, personal,
+                    "/applications/list", unary, other, "application", any;
+                /// Returns one application.
+                GetApplication(GetApplicationRequest) -> GetApplicationResponse
+                    = get_application in applications::lists: READ_APPLICATIONS, Reads, read, personal,
+                    "/applications/get", unary, other, "application", any;
+                /// Stores a scan for an application.
+                PutApplicationScan(PutApplicationScanRequest) -> PutApplicationScanResponse
+                    = put_application_scan in applications::files: APPLY, Writes, leader, public,
+                    "/applications/scans/put", slow, other, nothing, current;
+                /// Returns a scan of an application, or the signed document of an approved one.
+                GetApplicationFile(GetApplicationFileRequest) -> GetApplicationFileResponse
+                    = get_application_file in applications::files: READ_APPLICATIONS, Reads, leader, personal,
+                    "/applications/files/get", slow, other, varies, current;
+                /// Returns a month's applications, online share and days taken.
+                GetApplicationReport(GetApplicationReportRequest) -> GetApplicationReportResponse
+                    = get_application_report in applications::report: READ_STATISTICS, Reads, read, public,
+                    "/applications/report", unary, other, nothing, any;
+            }
             Statistics {
                 /// Returns the population figures of the country or of a unit, and of each direct subunit.
                 GetStatistics(GetStatisticsRequest) -> GetStatisticsResponse

@@ -8,6 +8,7 @@
 //! A value that does not decode is damage or comes from a newer program: the node must stop ([`DecodeError`]).
 
 pub mod access;
+mod applications;
 mod attachments;
 mod cards;
 mod directory;

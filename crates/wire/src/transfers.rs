@@ -17,7 +17,14 @@ pub const TIMEOUT_HEADER: &str = "banyan-timeout";
 pub fn is_transfer(operation: &str) -> bool {
     matches!(
         operation.rsplit('/').next(),
-        Some("PutCardImages" | "GetCardImages" | "PutAttachment" | "GetAttachment")
+        Some(
+            "PutCardImages"
+                | "GetCardImages"
+                | "PutAttachment"
+                | "GetAttachment"
+                | "PutApplicationScan"
+                | "GetApplicationFile"
+        )
     )
 }
 

@@ -116,6 +116,8 @@ impl Restrictions {
             if !Feature::PurposeStaleness.is_on(view.features().map_err(local)?) {
                 terms.max_staleness_seconds = None;
             }
+            terms.files_applications &=
+                Feature::Applications.is_on(view.features().map_err(local)?);
             let before = own.as_ref().map(|it| it.terms.clone()).unwrap_or_default();
             let terms = Some(before.narrowed(&terms)).filter(|it| *it != before);
             let own = own.map(|it| it.entry);
@@ -372,6 +374,7 @@ fn envelope(
     let command = carried.command.clone();
     let author = carried.author.as_ref().map_or(PRINCIPAL, Principal::as_str);
     let head = CommandHead {
+        approval: None,
         office: Office::new(PRINCIPAL).map_err(local)?,
         legal_basis: *command
             .name()

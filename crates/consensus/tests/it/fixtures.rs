@@ -32,6 +32,7 @@ pub(crate) fn envelope(number: u64) -> Envelope {
         fingerprint: Fingerprint(*key.as_bytes()),
         salt: number,
         head: CommandHead {
+            approval: None,
             office: Office::new("G01.001").expect("an office"),
             legal_basis: LegalBasis::CivilStatus,
             document: SourceDocument {

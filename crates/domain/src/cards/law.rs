@@ -150,15 +150,10 @@ pub(crate) fn deadline_in(
     ground: CardGround,
     applied: CalendarDate,
 ) -> CalendarDate {
-    let mut left = if applied < LAW_2023 && ground.is_reissue() {
+    let days = if applied < LAW_2023 && ground.is_reissue() {
         15
     } else {
         7
     };
-    let mut day = applied;
-    while left > 0 && day < CalendarDate::MAX {
-        day = day.next();
-        left -= u8::from(calendar.is_working_day(day));
-    }
-    day
+    calendar.after(applied, days)
 }

@@ -10,6 +10,7 @@ pub(crate) mod rejection;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::applications::{ApplicationCommand, Approval};
 use crate::cards::{CardCommand, CardSettings};
 use crate::civil::link::{LinkEnding, RelationshipKind};
 use crate::engine::command::idempotency::IdempotencyKey;
@@ -59,6 +60,8 @@ pub struct CommandHead {
     pub legal_basis: LegalBasis,
     /// The document that it is taken from.
     pub document: SourceDocument,
+    /// The application that the command approves.
+    pub approval: Option<Box<Approval>>,
 }
 
 /// The number of somebody whom a form registers.
@@ -316,6 +319,8 @@ pub enum Command {
     /// A command of an update from a list, or a reversal that undoes one. Match on
     /// [`Command::plain`] to see the command inside.
     OfUpdate(Box<Command>, ImportId),
+    /// See [`ApplicationCommand`].
+    Application(Box<ApplicationCommand>),
 }
 
 impl Command {
@@ -393,6 +398,7 @@ impl Command {
             Self::ConfigureCards(settings) => settings.name(),
             Self::Directory(_) | Self::DirectoryWithTerms(..) => CommandName::ChangeDirectory,
             Self::Attachment(command) => command.step.name(),
+            Self::Application(command) => command.action.name(),
             Self::SaveDraft(_) => CommandName::SaveDraft,
             Self::ReservePin(_) => CommandName::ReservePin,
             Self::Approval(command) => match command.officer {
@@ -427,6 +433,7 @@ impl Command {
             | Self::AnnulDeath(_)
             | Self::SaveDraft(_)
             | Self::Attachment(_)
+            | Self::Application(_)
             | Self::Approval(_)
             | Self::ReservePin(_)
             | Self::NotifyStay(_)
@@ -521,6 +528,10 @@ impl Command {
             Self::NameOfficer(command) => command.pin,
             Self::Card(command) => command.pin,
             Self::CorrectionRequest(command) => command.pin,
+            Self::Application(command) => match command.citizen {
+                Some(pin) => pin,
+                None => return None,
+            },
             Self::SaveDraft(draft) => match draft.pin {
                 Some(pin) => pin,
                 None => return None,
@@ -622,6 +633,12 @@ impl Command {
         let is_new = match self.plain() {
             Self::Directory(it) | Self::DirectoryWithTerms(it, _) if it.reason.is_some() => {
                 return Feature::DirectoryReasons.level();
+            }
+            Self::Directory(change) if change.serves_portals(None) => {
+                return Feature::Applications.level();
+            }
+            Self::DirectoryWithTerms(change, terms) if change.serves_portals(Some(terms)) => {
+                return Feature::Applications.level();
             }
             Self::Directory(it) => it.needs_level_4(None),
             Self::DirectoryWithTerms(_, terms) if terms.max_staleness_seconds.is_some() => {
@@ -755,6 +772,7 @@ impl Envelope {
     #[must_use]
     pub fn feature_level(&self) -> FeatureLevel {
         let level = match &self.command {
+            _ if self.head.approval.is_some() => Feature::Applications.level(),
             Command::Card(command) => command.feature_level(),
             Command::ConfigureCards(settings) => settings.feature_level(),
             command => command.required_level(),

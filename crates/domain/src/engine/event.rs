@@ -59,14 +59,16 @@ coded! {
         OfficerNamed = 25 "OfficerNamed",
         /// The record's place on a list of customers has ended. This makes no version.
         ListingEnded = 26 "ListingEnded",
+        /// An application that a trusted portal filed has a new state. This makes no version.
+        ApplicationChanged = 27 "ApplicationChanged",
     }
 }
 
 impl EventKind {
-    /// Whether the event makes a version of a record. Only these kinds can be granted.
+    /// Whether the event makes a version of a record.
     #[must_use]
     pub const fn makes_version(self) -> bool {
-        !matches!(self, Self::ListingEnded)
+        !matches!(self, Self::ListingEnded | Self::ApplicationChanged)
     }
 }
 

@@ -264,6 +264,10 @@ features! {
     FormsJoinRegistered: RELEASE_0_5, Enabled;
     /// A street address that differs from the household's leaves an established relation alone.
     RelationOutlastsStreet: RELEASE_0_5, Migration;
+    /// Citizens apply online, and registrations are counted by procedure and channel.
+    Applications: RELEASE_0_5, Enabled;
+    /// A person can have several open correction requests.
+    SeveralCorrections: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

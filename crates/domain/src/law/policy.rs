@@ -42,10 +42,12 @@
 //! | save a draft | its person, or else its creator, in the area | yes | no |
 //! | attach a scan | record in the area, or event registered there | yes | no |
 //! | withdraw a scan | attached in the area | yes | no |
+//! | decide an application | its ward in the area | yes | no |
 //! | change the directory | no | yes | no |
 //!
 //! Auditors read the logs and the directory, planners read statistics, and agencies query persons
 //! under a purpose. Citizens read their own record, report their card lost and request corrections.
+//! They, and trusted portals for them, file and answer applications.
 //!
 //! A record is *in an area* if its place of birth registration or its permanent, temporary or current residence lies
 //! there; a temporary residence counts as soon as it is recorded, since the office that awaits somebody prepares the papers, and through its last day. A person's *home* is the permanent residence, and where none is known the temporary residence and the place of
@@ -212,7 +214,7 @@ pub enum Resource<'a> {
     Cluster,
     /// A record that a citizen claims as their own.
     Own(PersonId),
-    /// The new address or an old home in a move request.
+    /// The new address or an old home in a move request, or the ward of an application.
     Address(&'a Place),
     /// The parts of a [`Resource::Record`] that decide an office's read.
     RecordAddresses {
@@ -338,6 +340,16 @@ pub(crate) fn decide_with(
         {
             // Denying `UnreadRecord` keeps agencies out of `Submit`.
             let allowed = matches!((role, resource), (Role::Agency, Resource::Units));
+            allowed.then_some(Fields::All).ok_or(Denial::Role)
+        }
+        (role, Action::Submit(command), _)
+            if command.metadata().submitters == Submitters::Applicants =>
+        {
+            let allowed = match (role, resource) {
+                (Role::Citizen | Role::Agency, Resource::Units) => true,
+                (Role::Citizen, Resource::Own(person)) => actor.citizen() == Some(*person),
+                _ => false,
+            };
             allowed.then_some(Fields::All).ok_or(Denial::Role)
         }
         (
@@ -598,7 +610,8 @@ fn may_submit(
             CommandName::RequestMove
             | CommandName::ConfirmMove
             | CommandName::RefuseMove
-            | CommandName::WithdrawMove,
+            | CommandName::WithdrawMove
+            | CommandName::DecideApplication,
             Resource::Address(place),
         ) => units.lies_in(place, area),
         (CommandName::EndStay, Resource::Record { data, day }) => {
@@ -713,6 +726,7 @@ fn judge_unread(units: UnitsOn<'_>, envelope: &Envelope) -> Result<Fields, Denia
         | Command::WithdrawReform(_)
         | Command::Directory(_)
         | Command::DirectoryWithTerms(..) => Resource::Units,
+        Command::Application(step) if step.citizen.is_some() => Resource::Units,
         _ => Resource::UnreadRecord,
     };
     let action = Action::Submit(envelope.command.name());

@@ -488,6 +488,7 @@ fn envelope(
         fingerprint: Fingerprint([0; 16]),
         salt: 0,
         head: CommandHead {
+            approval: None,
             office: current.provenance.office.clone(),
             legal_basis: LegalBasis::Correction,
             document: SourceDocument {

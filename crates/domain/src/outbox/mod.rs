@@ -5,7 +5,7 @@ mod state;
 mod tracking;
 
 pub use state::{receipt, receipt_or_direct};
-pub use tracking::Tracking;
+pub use tracking::{Number, Tracking};
 
 use crate::values::codes::coded;
 use crate::{

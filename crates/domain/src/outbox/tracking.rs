@@ -9,11 +9,14 @@ use crate::{IdempotencyKey, Principal};
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const SYMBOLS: usize = 16;
 
-/// Identifies a queued command on every node and across retries. It holds no personal data.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Tracking([u8; 10]);
+/// The tracking number of a queued command.
+pub type Tracking = Number<'Q'>;
 
-impl Tracking {
+/// Identifies a request on every node and across retries. It holds no personal data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Number<const PREFIX: char>([u8; 10]);
+
+impl<const PREFIX: char> Number<PREFIX> {
     /// The number of the request that a principal first sent under a key.
     #[must_use]
     pub fn of(principal: &Principal, key: IdempotencyKey) -> Self {
@@ -33,12 +36,16 @@ impl Tracking {
     /// # Errors
     /// The text is not a tracking number.
     pub fn parse(text: &str) -> Result<Self, FaultReason> {
-        let fault = || FaultReason::from("must be a tracking number such as Q-7K3M-9XWD-2HRT-B5NC");
+        let fault = || {
+            FaultReason::from(format!(
+                "must be a tracking number such as {PREFIX}-7K3M-9XWD-2HRT-B5NC"
+            ))
+        };
         let is_gap = |it: char| it.is_whitespace() || matches!(it, '-' | '\u{2010}'..='\u{2015}');
         let text = text.trim().to_ascii_uppercase();
         let mut symbols = text.replace(is_gap, "");
-        // Q is also a symbol. If it stands alone it is the prefix, so a missing symbol is noticed.
-        if let Some(rest) = text.strip_prefix('Q')
+        // The prefix is also a symbol. It counts if it stands alone, so a missing symbol is noticed.
+        if let Some(rest) = text.strip_prefix(PREFIX)
             && (rest.starts_with(is_gap) || symbols.len() > SYMBOLS)
         {
             symbols.remove(0);
@@ -68,13 +75,13 @@ impl Tracking {
     }
 }
 
-impl fmt::Display for Tracking {
+impl<const PREFIX: char> fmt::Display for Number<PREFIX> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bits = self
             .0
             .iter()
             .fold(0, |bits, it| bits << 8 | u128::from(*it));
-        f.write_char('Q')?;
+        f.write_char(PREFIX)?;
         for at in (0..SYMBOLS).rev() {
             if at % 4 == 3 {
                 f.write_char('-')?;

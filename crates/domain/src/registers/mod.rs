@@ -4,7 +4,7 @@ pub mod attachments;
 pub(crate) mod officer;
 pub(crate) mod parent_access;
 pub(crate) mod rules;
-mod state;
+pub(crate) mod state;
 
 pub use parent_access::{ParentBar, ParentBarCommand};
 pub use rules::open_work::{

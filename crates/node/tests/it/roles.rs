@@ -53,6 +53,9 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
     }});
     let portrait = banyan_wire::json::token(&generated(2)[13].content);
     let image = json!({"card": 1, "round": 2, "images": [{"position": "portrait", "content": portrait}]});
+    let death = json!({"record_death": {"pin": "001099999999", "death": {"kind": "deceased", "date": "2020-01-01"}}});
+    let filing = json!({"procedure": "death", "command": death, "place": {"province": "01", "ward": "00004"}});
+    let application = "A-7K3M-9XWD-2HRT-B5NC";
     vec![
         ("/commands", write.clone(), "centre home self"),
         ("/commands/batch", json!({"submissions": [write]}), OFFICES),
@@ -79,6 +82,14 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/attachments/put", json!({"pin": pin, "content": portrait}), "centre home"),
         ("/attachments/list", person(), "centre home"),
         ("/attachments/get", json!({"pin": pin, "id": "0".repeat(32)}), "centre home"),
+        ("/applications/file", json!({"dry_run": true, "idempotency_key": key(96), "pin": pin, "purpose": "tax", "filing": filing}), "agency self"),
+        ("/applications/answer", json!({"idempotency_key": key(95), "pin": pin, "purpose": "tax", "id": application, "action": "agree"}), "agency self"),
+        ("/applications/decide", json!({"dry_run": true, "idempotency_key": key(94), "id": application, "action": "refuse", "note": "No", "expected_version": 1}), OFFICES),
+        ("/applications/list", person(), "centre home away agency self"),
+        ("/applications/get", json!({"id": application, "pin": pin, "purpose": "tax"}), "centre home away agency self"),
+        ("/applications/scans/put", json!({"pin": pin, "purpose": "tax", "content": portrait}), "agency self"),
+        ("/applications/files/get", json!({"id": application, "purpose": "tax"}), "centre home away agency self stranger"),
+        ("/applications/report", none(), "centre home away planner"),
         ("/imports/list", none(), OFFICES),
         ("/outbox/list", none(), "centre home away operator"),
         ("/outbox/get", json!({"tracking": TRACKING}), "centre home away operator"),
@@ -261,7 +272,7 @@ pub(crate) async fn populate(cluster: &TestCluster) -> String {
         "biometric_verify": true, "biometric_identify": true,
         "feed": {"kinds": ["PersonRegistered"], "area": "all", "daily_limit": 9}});
     for (number, entry) in (20..).zip([
-        json!({"id": "tax", "purpose": purpose, "terms": {"customers_only": true, "listing_days": 365}}),
+        json!({"id": "tax", "purpose": purpose, "terms": {"customers_only": true, "listing_days": 365, "files_applications": true}}),
         json!({"id": "finance", "organisation": {"title": "Finance", "purposes": ["tax"]}}),
         json!({"id": "agency", "officer": {"organisation": "finance", "role": "agency"}}),
         json!({"id": "chief", "officer": {"organisation": "finance", "role": "agency"}}),
@@ -393,11 +404,15 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
                 errors::Code::NotAllowedAtDecision,
             ];
             let is_right = match allowed.split(' ').any(|it| it == who) {
-                // This cluster has no matcher or queued item, which only an authorised caller learns.
+                // Only an authorised caller learns that a matcher, item or application is missing.
                 true => code.as_deref().is_none_or(|it| {
-                    [errors::Code::MatchingOff, errors::Code::OutboxItemNotFound]
-                        .map(errors::Code::label)
-                        .contains(&it)
+                    [
+                        errors::Code::MatchingOff,
+                        errors::Code::OutboxItemNotFound,
+                        errors::Code::ApplicationRefused,
+                    ]
+                    .map(errors::Code::label)
+                    .contains(&it)
                 }),
                 false => denials.iter().any(|it| code.as_deref() == Some(it.label())),
             };

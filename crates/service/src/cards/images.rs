@@ -247,6 +247,12 @@ pub(crate) async fn require_images(
         && let AttachmentStep::Attach(upload) = command.step
     {
         needed.push(("the scan".into(), attachments::object_name(upload.id), None));
+    } else if let Command::Application(step) = &envelope.command {
+        let names = step
+            .scans
+            .iter()
+            .map(|scan| attachments::object_name(scan.id));
+        needed.extend(names.map(|name| ("the scan".into(), name, None)));
     }
     if needed.is_empty() {
         return Ok(());

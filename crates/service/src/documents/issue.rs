@@ -6,7 +6,8 @@ use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::values::Fault;
 use banyan_domain::{
-    Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Timestamp, View as _, ViewFault,
+    Actor, CalendarDate, PersonId, PersonRef, PersonVersion, Principal, Role, Timestamp, View as _,
+    ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
@@ -19,7 +20,7 @@ use super::print;
 use super::refusal::Refusal;
 use crate::documents::confirmation::issue::sign_with_peer_key;
 use crate::documents::confirmation::statement::Statement;
-use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
@@ -95,6 +96,42 @@ pub(crate) async fn issue_document(
     service
         .disclose(context, reading, access.naming(stated.named), response)
         .await
+}
+
+/// Issues the document of an approved application, and returns it with its access record.
+///
+/// `reader` is the applicant, who gets what the portal would give them. It is `None` for the
+/// informant of a death, whom the approval has entitled to the extract.
+pub(crate) async fn issue_to_applicant(
+    service: &Service,
+    context: &CallContext,
+    reading: &ReadSnapshot,
+    (kind, person): (&'static Kind, &PersonVersion),
+    reader: Option<&PersonVersion>,
+    purpose: Purpose,
+) -> Result<(v1::IssueDocumentResponse, Access), ErrorDetail> {
+    let (mut actor, now) = (context.actor().clone(), Timestamp(service.clock.now_ms()));
+    actor.role = reader.map_or(Role::Centre, |_| Role::Citizen);
+    if let Some(reader) = reader {
+        let name = Principal::new(&format!("{}{}", Actor::CITIZEN_PREFIX, reader.person.get()));
+        actor.principal = name.map_err(|fault| incomplete(&fault.to_string()))?;
+    }
+    let today = CalendarDate::in_viet_nam(now);
+    let stated = reading.read(|view| gather_for(view, &actor, kind, person, today))?;
+    let stated = stated
+        .ok_or_else(|| denied(context.actor(), Denial::Role))?
+        .map_err(Refusal::detail)?;
+    let facts = (stated.facts, stated.has_marks);
+    let issued = sign(service, context, reading, (kind, person), facts, now).await?;
+    let mut access = Access::new("GetApplicationFile", purpose, vec![person.person]);
+    access.released = vec![kind.name];
+    access.case_number.extend(
+        issued
+            .document
+            .iter()
+            .map(|document| document.number.as_str()),
+    );
+    Ok((issued, access.naming(stated.named)))
 }
 
 /// What a document would state to this caller. `None` if the caller may not ask for it.

@@ -7,7 +7,7 @@ use banyan_document::words::Language::{self, English, Vietnamese};
 use banyan_document::words::lines;
 use banyan_document::{Claims, SLIP};
 use banyan_domain::sharing::directory::EntryKind;
-use banyan_domain::{CalendarDate, Principal, View as _, ViewFault};
+use banyan_domain::{CalendarDate, Principal, Role, View as _, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::errors::Code;
 use banyan_wire::v1::{DocumentFact, ErrorDetail, IssuedDocument};
@@ -36,7 +36,7 @@ pub(crate) fn letterhead(
         number.push(ALPHABET[(random >> (5 * at)) as usize % 32].into());
     }
     let (mut office, mut officer) = ("Cổng thông tin công dân".to_owned(), String::new());
-    if actor.citizen().is_none() {
+    if !matches!(actor.role, Role::Citizen | Role::Agency) {
         let title = service.directory_title(EntryKind::Organisation, context.organisation());
         let units = reading.units()?.of_day(day);
         office = title.unwrap_or_else(|| places::office(units, actor.role.area()));

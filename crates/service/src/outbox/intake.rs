@@ -51,6 +51,10 @@ async fn serve(
 ) -> Result<Answer, ErrorDetail> {
     let salt = service.salts(1).pop().unwrap_or_default();
     let envelope = parse(&service.recorded_actor(context)?, request, salt)?;
+    if envelope.head.approval.is_some() {
+        // The application may have changed, which a node that is cut off cannot know.
+        return Ok(Box::pin(serve_at_leader(service, context, direct.clone())).await);
+    }
     if !envelope.command.name().is_queueable() {
         return Err(Refusal::Kind.into());
     }

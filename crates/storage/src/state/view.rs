@@ -1,5 +1,6 @@
 //! One snapshot of the state: what `apply` decides on, and what every read of a request sees.
 
+mod applications;
 mod attachments;
 mod cards;
 mod directory;

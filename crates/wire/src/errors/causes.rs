@@ -104,6 +104,7 @@ pub(super) fn of_rejection(rejection: &Rejection) -> Vec<Cause> {
         Rejection::BirthPlaceUnknown { reason, .. } => vec![Cause::of("no_pin", reason)],
         Rejection::DirectoryRefused { rule } => vec![Cause::of("directory", rule)],
         Rejection::MoveRefused { rule, .. } => vec![Cause::of("move", rule)],
+        Rejection::ApplicationRefused { rule } => vec![Cause::of("application", rule)],
         Rejection::AttachmentRefused { rule } => vec![Cause::of("attachment", rule)],
         Rejection::VoidRefused { rule } => vec![Cause::of("void", rule)],
         Rejection::RevertRefused { rule, entry } => {

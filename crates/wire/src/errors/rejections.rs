@@ -43,6 +43,7 @@ pub fn code_of_rejection(rejection: &Rejection) -> Code {
         Rejection::MoveRefused { .. } => Code::MoveRefused,
         Rejection::VoidRefused { .. } => Code::VoidRefused,
         Rejection::RevertRefused { .. } => Code::RevertRefused,
+        Rejection::ApplicationRefused { .. } => Code::ApplicationRefused,
         Rejection::AttachmentRefused { .. } => Code::AttachmentRefused,
         Rejection::Held { .. } => Code::OutboxItemHeld,
         Rejection::NotLinked => Code::NotLinked,
@@ -155,6 +156,7 @@ fn field_of(rejection: &Rejection) -> Option<&str> {
         | Rejection::VoidRefused { .. }
         | Rejection::RevertRefused { .. }
         | Rejection::AttachmentRefused { .. }
+        | Rejection::ApplicationRefused { .. }
         | Rejection::Held { .. }
         | Rejection::LinksFull
         | Rejection::ResidenceRefused { .. }

@@ -373,6 +373,9 @@ codes! {
     NothingToChange 381 "BNY-0381" "NOTHING_TO_CHANGE" Rejection FailedPrecondition 409
         "the command would change nothing"
         => "Check the record with `banyan person get`. If it is right, nothing more is needed.";
+    ApplicationRefused 385 "BNY-0385" "APPLICATION_REFUSED" Rejection FailedPrecondition 409
+        "a rule forbids this step of an online application"
+        => "Read the application again, and follow the rule in the message.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry at the endpoint given in the error.";

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::applications::ApplicationChange;
 use super::data::Stay;
 use super::{AsOf, Data, date, timestamp, word};
 use crate::cards::given;
@@ -48,6 +49,9 @@ pub struct FeedEvent {
     /// It carries no released field, whatever the record says.
     #[serde(skip_serializing_if = "Option::is_none")]
     pin_only: Option<bool>,
+    /// For `ApplicationChanged`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application: Option<ApplicationChange>,
 }
 
 impl FeedEvent {
@@ -71,6 +75,7 @@ impl FeedEvent {
             coverage: given(it.coverage),
             cause: given(it.cause),
             pin_only: given(it.pin_only),
+            application: it.application.as_ref().map(ApplicationChange::of),
             id: it.id,
         }
     }

@@ -7,7 +7,9 @@ use banyan_domain::values::Fault;
 use banyan_domain::{Locality, Place, Reason, Timestamp, VersionNumber};
 use prost::Message as _;
 
-use super::{DecodeError, attachments, decode, drafts, read_provenance, stored_provenance};
+use super::{
+    DecodeError, applications, attachments, decode, drafts, read_provenance, stored_provenance,
+};
 use crate::command::{actor_to_wire, read_actor};
 use crate::directory::{
     correction_to_wire, read_entry, read_officer, read_search, read_terms, version_to_wire,
@@ -37,6 +39,16 @@ pub fn encode_directory_value(value: &DirectoryValue) -> Vec<u8> {
         DirectoryValue::ParentBars(bars) => super::parent_bars::encode(bars),
         DirectoryValue::Move(it) => moves::to_stored(it).encode_to_vec(),
         DirectoryValue::Receipt(it) => super::receipt::encode_receipt(it),
+        DirectoryValue::Application(application) => {
+            applications::to_stored(application).encode_to_vec()
+        }
+        DirectoryValue::Applications(ids) => applications::ids_to_stored(ids, None).encode_to_vec(),
+        DirectoryValue::ApplicationEvent(id, state) => {
+            applications::ids_to_stored(&[*id], Some(*state)).encode_to_vec()
+        }
+        DirectoryValue::Figures(figures) => {
+            crate::applications::figures_to_wire(figures).encode_to_vec()
+        }
         DirectoryValue::Reserved => Vec::new(),
         DirectoryValue::Number(number) => number.encode_to_vec(),
         DirectoryValue::Approvals(all) => {
@@ -90,7 +102,22 @@ pub fn decode_directory_value(
         DirectoryKey::Move(_) => decode("move request", bytes, moves::from_stored)
             .map(Box::new)
             .map(DirectoryValue::Move),
+        DirectoryKey::Application(_) => {
+            decode("application", bytes, applications::read_application)
+        }
+        DirectoryKey::FiledBy(_)
+        | DirectoryKey::AskedOf(_)
+        | DirectoryKey::ListedApplication(..)
+        | DirectoryKey::ApplicationTimer(..)
+        | DirectoryKey::ApplicationOfMove(_)
+        | DirectoryKey::ApplicationEvent(_) => {
+            decode("list of applications", bytes, applications::read_ids)
+        }
+        DirectoryKey::ApplicationFigures(..) => decode("figures", bytes, |stored| {
+            Ok(applications::figures_from_stored(&stored))
+        }),
         DirectoryKey::LastMove
+        | DirectoryKey::Declined(..)
         | DirectoryKey::OpenMove(_)
         | DirectoryKey::FirstUse(..)
         | DirectoryKey::Arrival(..)

@@ -1,5 +1,6 @@
 //! Rejections as they are stored: the number of the public code and its parameters, never text.
 
+use banyan_domain::applications::ApplicationRule;
 use banyan_domain::cards::{CardRule, CardState};
 use banyan_domain::law::policy::Denial;
 use banyan_domain::law::{Item, Rule};
@@ -148,6 +149,7 @@ pub(super) fn to_stored(rejection: &Rejection) -> StoredRejection {
         }
         Rejection::DirectoryRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::Held { hold } => stored.cause = hold.code().unsigned_abs(),
+        Rejection::ApplicationRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::AttachmentRefused { rule } => stored.cause = rule.code().unsigned_abs(),
         Rejection::MoveRefused { rule, field } => {
             stored.cause = rule.code().unsigned_abs();
@@ -286,6 +288,9 @@ fn read(code: Code, stored: &StoredRejection) -> Option<Rejection> {
         Code::OutboxItemHeld => Rejection::Held {
             hold: Hold::from_code(i32::try_from(stored.cause).ok()?)?,
         },
+        Code::ApplicationRefused => {
+            ApplicationRule::from_code(i32::try_from(stored.cause).ok()?)?.into()
+        }
         Code::AttachmentRefused => {
             AttachmentRule::from_code(i32::try_from(stored.cause).ok()?)?.into()
         }

@@ -33,6 +33,8 @@ pub enum Submitters {
     Centre,
     /// Only agencies, and not through `Submit`: an operation proposes the command for them.
     Agencies,
+    /// Citizens and trusted portals, and likewise not through `Submit`.
+    Applicants,
 }
 
 /// One row of the command table.
@@ -313,6 +315,15 @@ commands! {
     /// Corrects the number of an entry's source document.
     CorrectDocument = 130: Persons, Offices, RELEASE_0_5, &[Basis::Correction], ANY,
         By(CorrectDocument);
+    /// Files an online application.
+    FileApplication = 140: Directory, Applicants, RELEASE_0_5, &[Basis::Collection], ANY,
+        By(AnswerApplication);
+    /// Agrees to an application, declines it, adds to it or withdraws it.
+    AnswerApplication = 141: Directory, Applicants, RELEASE_0_5, &[Basis::Collection], ANY,
+        By(FileApplication);
+    /// Takes an office's step on an application, other than its approval.
+    DecideApplication = 142: Directory, Offices, RELEASE_0_5, &[Basis::Collection], ANY,
+        By(FileApplication);
 }
 
 impl CommandName {

@@ -265,6 +265,12 @@ pub enum Rejection {
         /// The rule.
         rule: crate::registers::attachments::AttachmentRule,
     },
+    /// A rule forbids this step of an online application.
+    #[error("{}", .rule.label())]
+    ApplicationRefused {
+        /// The rule.
+        rule: crate::applications::ApplicationRule,
+    },
     /// The command was queued, and then held for review or withdrawn.
     #[error("{}", .hold.label())]
     Held {
@@ -376,6 +382,7 @@ impl Rejection {
             Self::MoveRefused { .. } => "MOVE_REFUSED",
             Self::VoidRefused { .. } => "VOID_REFUSED",
             Self::AttachmentRefused { .. } => "ATTACHMENT_REFUSED",
+            Self::ApplicationRefused { .. } => "APPLICATION_REFUSED",
             Self::Held { .. } => "OUTBOX_ITEM_HELD",
             Self::RevertRefused { .. } => "REVERT_REFUSED",
             Self::NotLinked => "NOT_LINKED",

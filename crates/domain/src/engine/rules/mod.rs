@@ -10,6 +10,7 @@ pub(crate) mod candidates;
 pub(crate) mod change;
 mod concerned;
 mod expiry;
+pub(crate) mod nested;
 pub(crate) mod no_effect;
 mod prefetch;
 pub(crate) mod reads;
@@ -27,6 +28,7 @@ use std::borrow::Cow;
 
 use banyan_seeded_bugs::{SeededBug, planted};
 
+use crate::applications::rules::{self as applications, approval};
 use crate::cards::rules as cards;
 use crate::civil::link::LinkEnding;
 use crate::civil::rules::{birth, death, families, link, unregistered};
@@ -38,7 +40,7 @@ use crate::engine::command::rejection::Rejection;
 use crate::engine::command::{Command, Envelope};
 use crate::engine::gates::Feature;
 use crate::engine::state::transition::{Mutation, Transition};
-use crate::engine::state::view::{Opening, View, ViewFault};
+use crate::engine::state::view::{Counters, Opening, View, ViewFault};
 use crate::mistakes::rules::{annulment, duplicate, reversal, void};
 use crate::outbox::rules::Tracked;
 use crate::outbox::{Hold, rules as queued};
@@ -52,6 +54,7 @@ use crate::sharing::rules::{directory, drafts, two_officers};
 use crate::units::{Units, rules as reform};
 use crate::values::date::CalendarDate;
 use crate::values::ids::{PersonId, Position, Timestamp, VersionNumber};
+use change::Change;
 use reads::Reads;
 use retries::Known;
 use work::Work;
@@ -201,7 +204,8 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
     } = work;
     let carried = carried(envelope, work.day_received())
         .and(work.within_own_record()?)
-        .and(directory::at_own_office(work)?);
+        .and(directory::at_own_office(work)?)
+        .and(approval::check(work)?);
     let asked = carried.is_ok();
     let decided = match carried {
         Err(rejection) => Err(rejection),
@@ -251,6 +255,7 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
             }
             Command::CorrectionRequest(command) => correction_request::decide(work, command)?,
             Command::Attachment(command) => attachments::decide(work, command)?,
+            Command::Application(command) => applications::decide(work, command)?,
             Command::SaveDraft(draft) => drafts::save(work, draft)?,
             Command::ReservePin(command) => drafts::reserve(work, command)?,
             Command::Approval(command) => directory::decide_approval(work, command)?,
@@ -260,22 +265,12 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
             }),
         },
     };
-    // Last of all: who may not decide in any case learns of no kinship.
-    let decided = match decided {
-        Ok(change) => officer::may_decide(work)?
-            .and(two_officers::may_pass_card(work)?)
-            .and(queued::check_conflicts(work)?)
-            .map(|()| change),
-        refused => refused,
-    };
-    let decided = match decided {
-        Ok(mut change) => families::follow(work, &mut change)?.map(|()| change),
-        refused => refused,
-    };
-    let finished = match decided {
-        Ok(change) => no_effect::finish(work, change, &mut counters)?,
-        Err(rejection) => Err(rejection),
-    };
+    let mut finished = finish(work, decided, &mut counters)?;
+    if let Ok((accepted, mutations)) = &mut finished
+        && let Err(rejection) = approval::follow(work, accepted, mutations, &mut counters)?
+    {
+        (finished, counters) = (Err(rejection), work.counters);
+    }
     let (mut mutations, outcome, decision) = match finished {
         Err(rejection) => {
             let decision = Decision::Rejected(rejection.name().to_owned());
@@ -305,6 +300,30 @@ fn decide_new(work: &Work<'_>, context: &ApplyContext) -> Result<Transition, Vie
     );
     mutations.push(Mutation::PutCounters(counters));
     Ok(Transition { mutations, outcome })
+}
+
+/// Applies the rules that hold for every command, and turns its change into mutations.
+fn finish(
+    work: &Work<'_>,
+    decided: Result<Change, Rejection>,
+    counters: &mut Counters,
+) -> Result<no_effect::Finished, ViewFault> {
+    // Last of all: who may not decide in any case learns of no kinship.
+    let decided = match decided {
+        Ok(change) => officer::may_decide(work)?
+            .and(two_officers::may_pass_card(work)?)
+            .and(queued::check_conflicts(work)?)
+            .map(|()| change),
+        refused => refused,
+    };
+    let decided = match decided {
+        Ok(mut change) => families::follow(work, &mut change)?.map(|()| change),
+        refused => refused,
+    };
+    match decided {
+        Ok(change) => no_effect::finish(work, change, counters),
+        Err(rejection) => Ok(Err(rejection)),
+    }
 }
 
 /// An outcome decided here and now.

@@ -11,7 +11,7 @@ use crate::{
     Accepted, CommandName, Counters, Mutation, PersonVersion, Rejection, TaskKind, ViewFault,
 };
 
-type Finished = Result<(Accepted, Vec<Mutation>), Rejection>;
+pub(super) type Finished = Result<(Accepted, Vec<Mutation>), Rejection>;
 
 /// Whether a command must have an effect. The row of an update need not, because its refusal would
 /// also refuse the rest of its household.

@@ -5,6 +5,7 @@
 //! time, so that an actor who was allowed then and is the same today gets the same answer for the whole window.
 
 use super::work::Work;
+use crate::applications::rules as applications;
 use crate::cards::{CardView as _, rules as cards};
 use crate::civil::rules::unregistered;
 use crate::engine::command::Command;
@@ -240,6 +241,7 @@ fn allowed_again(
         (Command::Attachment(command), Some(judged), _) => {
             return attachments::authorise(work, command, judged, day);
         }
+        (Command::Application(command), ..) => return applications::authorise(work, command),
         (Command::RequestMove(_) | Command::AnswerMove(_), ..) => {
             return match (command, &outcome.result) {
                 (_, Ok(Accepted::Recorded(_, number))) => moves::may_repeat(work, *number),
@@ -345,6 +347,7 @@ fn of_one<'a>(
         | Command::NotifyStay(_)
         | Command::AmendStay(_)
         | Command::Attachment(_)
+        | Command::Application(_)
         | Command::Card(_) => Resource::UnreadRecord,
         Command::Queued(_) | Command::OfUpdate(..) => Resource::UnreadRecord,
     }

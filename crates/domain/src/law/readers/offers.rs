@@ -173,6 +173,7 @@ fn stand_in(actor: &Actor, stored: &PersonVersion) -> Envelope {
         fingerprint: Fingerprint([0; 16]),
         salt: stored.person.get(),
         head: CommandHead {
+            approval: None,
             office: stored.provenance.office.clone(),
             legal_basis: LegalBasis::CourtDecision,
             document: SourceDocument {

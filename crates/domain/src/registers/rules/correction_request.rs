@@ -4,6 +4,8 @@ mod register;
 
 pub(crate) use register::Corrections;
 
+use crate::applications::OPEN_MAX;
+use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::{Decided, Work};
 use crate::law::policy::Resource;
@@ -22,19 +24,21 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectionCommand) -> Decided {
     if let Err(rejection) = enabled(work).and_then(|()| work.allowed(&resource)) {
         return Ok(Err(rejection));
     }
-    // A merge can bring several open requests together. They are listed and resolved one by one.
+    // A merge can bring several open requests together. Below level 5 they are resolved in order.
     let mut open = Vec::new();
     for record in person.all_records() {
-        let latest = work.view.correction(record, None)?;
-        open.extend(
-            latest
-                .filter(|it| it.resolution.is_none())
-                .map(|it| (record, it)),
-        );
+        let requests = work.view.open_corrections(record)?;
+        open.extend(requests.into_iter().map(|request| (record, request)));
     }
+    let most = if work.has(Feature::SeveralCorrections) {
+        OPEN_MAX
+    } else {
+        1
+    };
+    let is_repeated = open.iter().any(|(_, request)| request.text == command.text);
     let (text, time) = (command.text.clone(), work.time);
     let (number, mutations) = match command.step {
-        CorrectionStep::Request if open.is_empty() => {
+        CorrectionStep::Request if open.len() < most && !is_repeated => {
             let last = work.view.correction(person.person, None)?;
             let number = last.as_ref().map_or(1, |it| it.number.saturating_add(1));
             let request = Correction {
@@ -52,8 +56,10 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectionCommand) -> Decided {
         }
         CorrectionStep::Request => return Ok(Err(Rejection::CorrectionPending)),
         CorrectionStep::Resolve { number, upheld } => {
-            let Some((record, mut request)) =
-                open.into_iter().next().filter(|it| it.1.number == number)
+            let mut reachable = open.iter().take(if most == 1 { 1 } else { open.len() });
+            let Some((record, mut request)) = reachable
+                .find(|(_, request)| request.number == number)
+                .cloned()
             else {
                 return Ok(Err(Rejection::CorrectionNotOpen));
             };
@@ -62,8 +68,18 @@ pub(crate) fn decide(work: &Work<'_>, command: &CorrectionCommand) -> Decided {
                 reply: text,
                 time,
             });
-            let dequeue = Mutation::SetDirectory(DirectoryKey::OpenCorrection(record), None);
-            (number, vec![put(record, None, request), dequeue])
+            let latest = work.view.correction(record, None)?;
+            let earlier = latest
+                .filter(|latest| latest.number != number)
+                .map(|_| number);
+            let mut mutations = vec![put(record, earlier, request)];
+            if open.iter().filter(|(other, _)| *other == record).count() == 1 {
+                mutations.push(Mutation::SetDirectory(
+                    DirectoryKey::OpenCorrection(record),
+                    None,
+                ));
+            }
+            (number, mutations)
         }
     };
     let accepted = Accepted::Recorded(Some(person.person), number);

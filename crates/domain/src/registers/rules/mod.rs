@@ -21,7 +21,7 @@ use crate::{
 use open_work::WorkEntry;
 
 /// The order is that of their mutations, so a new register goes last.
-fn all() -> [&'static dyn Register; 8] {
+fn all() -> [&'static dyn Register; 9] {
     [
         &cards::Cards,
         &correction_request::Corrections,
@@ -31,6 +31,7 @@ fn all() -> [&'static dyn Register; 8] {
         &attachments::Scans,
         &officer::OfficerLinks,
         &parent_bar::ParentBars,
+        &crate::applications::rules::Applications,
     ]
 }
 

@@ -53,6 +53,7 @@ pub(crate) fn may_decide(work: &Work<'_>) -> Result<Result<(), Rejection>, ViewF
     let subject = command.subject();
     let mut whose: Vec<_> = subject.into_iter().chain(command.judged_with()).collect();
     whose.extend(command.others().map(|pin| PersonRef::Pin(*pin)));
+    whose.extend(crate::applications::rules::applicant(work)?.map(PersonRef::Pin));
     if let Command::AnswerMove(answer) = command
         && let Some(open) = work.view.move_request(answer.number)?
     {

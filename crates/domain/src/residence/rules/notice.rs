@@ -29,12 +29,17 @@ const STAY_DAYS: u16 = 30;
 const HOUR_MS: i64 = 60 * 60 * 1_000;
 
 pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
-    let (now, today) = (work.received(), work.day_received());
     // The place says enough: whoever may not enter anything there learns nothing about the guest. Nor does anybody else: a refusal because of a death would tell its day
     // to whoever tries one after the other.
     if let Err(rejection) = work.allowed(&told_of(&command.place, work.today())) {
         return Ok(Err(rejection));
     }
+    record(work, command)
+}
+
+/// Enters the stays without asking policy.
+pub(crate) fn record(work: &Work<'_>, command: &NotifyStay) -> Decided {
+    let (now, today) = (work.received(), work.day_received());
     let mut records = Vec::new();
     for (row, guest) in command.guests.iter().enumerate() {
         let record = guest.pin().map(|pin| work.person(pin)).transpose()?;
@@ -48,9 +53,8 @@ pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
             }
             found => found.flatten(),
         });
-        if passport_of(guest).is_some_and(|it| it.birth_date.is_some_and(|born| born > today)) {
-            let field = format!("guests[{row}].passport.birth_date");
-            return Ok(Err(Rejection::DateInFuture { field }));
+        if let Err(rejection) = is_born(row, guest, today) {
+            return Ok(Err(rejection));
         }
     }
     let told = command.told.unwrap_or(now);
@@ -96,6 +100,17 @@ pub(crate) fn enter(work: &Work<'_>, command: &NotifyStay) -> Decided {
         });
     }
     Ok(Ok(Change::of_stays(stays)))
+}
+
+/// Refuses a passport whose birth date is in the future.
+pub(crate) fn is_born(row: usize, guest: &StayGuest, today: CalendarDate) -> Result<(), Rejection> {
+    if passport_of(guest)
+        .is_some_and(|passport| passport.birth_date.is_some_and(|born| born > today))
+    {
+        let field = format!("guests[{row}].passport.birth_date");
+        return Err(Rejection::DateInFuture { field });
+    }
+    Ok(())
 }
 
 const fn passport_of(guest: &StayGuest) -> Option<&Passport> {

@@ -2,7 +2,7 @@
 
 use crate::{Pin, Reason, Timestamp};
 
-/// A request. A person has at most one open request per record.
+/// A request. A person has up to five open ones; below feature level 5, one per record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Correction {
     /// From 1 for each record.

@@ -198,6 +198,8 @@ pub struct Terms {
     pub citizens_may_end: bool,
     /// How old the data behind an answer may be. A caller can only tighten it.
     pub max_staleness_seconds: Option<u32>,
+    /// A trusted portal files and answers applications for citizens whom it has signed in.
+    pub files_applications: bool,
 }
 
 impl Terms {
@@ -211,6 +213,7 @@ impl Terms {
             office: other.office.clone().or_else(|| self.office.clone()),
             card_status: self.card_status && other.card_status,
             by_cmnd: self.by_cmnd && other.by_cmnd,
+            files_applications: self.files_applications && other.files_applications,
             fold_names: self.fold_names && other.fold_names,
             customers_only: self.customers_only || other.customers_only,
             listing_days: self
@@ -241,6 +244,16 @@ pub struct DirectoryChange {
 }
 
 impl DirectoryChange {
+    /// Whether the change lets a purpose file applications or follow them.
+    pub(crate) fn serves_portals(&self, terms: Option<&Terms>) -> bool {
+        let follows = |purpose: &Purpose| {
+            let mut kinds = purpose.feed.iter().flat_map(|grant| &grant.kinds);
+            kinds.any(|kind| *kind == crate::EventKind::ApplicationChanged)
+        };
+        terms.is_some_and(|terms| terms.files_applications)
+            || matches!(&self.entry.details, Details::Purpose(purpose) if follows(purpose))
+    }
+
     /// Whether the change has a setting that release 0.3 does not know.
     pub(crate) fn needs_level_4(&self, terms: Option<&Terms>) -> bool {
         let covers_death_date = |it: &Purpose| {

@@ -33,6 +33,9 @@ impl EventKind {
 
     /// The kinds that a purpose can include.
     pub fn grantable() -> impl Iterator<Item = Self> {
-        Self::ALL.iter().copied().filter(|it| it.makes_version())
+        Self::ALL
+            .iter()
+            .copied()
+            .filter(|kind| *kind != Self::ListingEnded)
     }
 }

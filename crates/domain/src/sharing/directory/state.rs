@@ -7,6 +7,9 @@ mod token_account;
 pub use token_account::TokenAccount;
 
 use super::{Approval, Correction, EntryId, EntryKind, EntryVersion, Subject};
+use crate::applications::{
+    Application, ApplicationId, ApplicationList, ApplicationState, Figures, Month, Procedure,
+};
 use crate::outbox::{Receipt, Tracking};
 use crate::registers::attachments::{Attachment, AttachmentId};
 use crate::residence::moves::{Move, MoveList};
@@ -62,6 +65,24 @@ pub enum DirectoryKey {
     Arrival(PersonId, CalendarDate),
     /// The id of the update that began with this event sequence, made by an office of this area.
     Update(u64, Option<crate::AreaCode>),
+    /// An online application.
+    Application(ApplicationId),
+    /// The latest applications that were filed under a record.
+    FiledBy(PersonId),
+    /// The applications for which a record's person was asked to agree. Some may be closed.
+    AskedOf(PersonId),
+    /// When the first person last declined an application of the second, in milliseconds.
+    Declined(PersonId, PersonId),
+    /// An application in a locality's list.
+    ListedApplication(ApplicationList, Locality, CalendarDate, ApplicationId),
+    /// An application that lapses, or whose scans expire, after a day.
+    ApplicationTimer(CalendarDate, ApplicationId),
+    /// The application that waits for a move request.
+    ApplicationOfMove(u32),
+    /// What an `ApplicationChanged` event is about.
+    ApplicationEvent(crate::EventSequence),
+    /// A month's figures of a procedure.
+    ApplicationFigures(Month, Locality, Procedure),
 }
 
 /// A value of the directory, in the order of the keys.
@@ -95,6 +116,14 @@ pub enum DirectoryValue {
     ParentBars(Vec<crate::registers::parent_access::ParentBar>),
     /// The receipt of a queued command.
     Receipt(Box<Receipt>),
+    /// An online application.
+    Application(Box<Application>),
+    /// Tracking numbers of applications, oldest first.
+    Applications(Vec<ApplicationId>),
+    /// An application, and the state that its applicant was shown.
+    ApplicationEvent(ApplicationId, ApplicationState),
+    /// A month's figures of a procedure.
+    Figures(Box<Figures>),
 }
 
 /// Typed reads of the directory. Each fails only if the state cannot be read.
@@ -158,6 +187,20 @@ pub trait DirectoryView: View {
             Some(DirectoryValue::Correction(correction)) => Some(*correction),
             _ => None,
         })
+    }
+
+    /// The open correction requests of one record, oldest first.
+    fn open_corrections(&self, record: PersonId) -> Result<Vec<Correction>, ViewFault> {
+        let Some(latest) = self.correction(record, None)? else {
+            return Ok(Vec::new());
+        };
+        let mut all = Vec::new();
+        for number in 1..latest.number {
+            all.extend(self.correction(record, Some(number))?);
+        }
+        all.push(latest);
+        all.retain(|request| request.resolution.is_none());
+        Ok(all)
     }
 }
 

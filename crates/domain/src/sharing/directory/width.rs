@@ -87,6 +87,10 @@ impl Terms {
             ("customers_only", self.customers_only != both.customers_only),
             ("listing_days", self.listing_days != both.listing_days),
             ("max_staleness_seconds", is_staler),
+            (
+                "files_applications",
+                self.files_applications != both.files_applications,
+            ),
         ])
     }
 }

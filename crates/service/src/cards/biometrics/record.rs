@@ -102,6 +102,7 @@ pub(super) async fn propose(
         None => Text::new("card file").map_err(unavailable)?,
     };
     let head = CommandHead {
+        approval: None,
         office,
         legal_basis: LegalBasis::IdentityCard,
         document: SourceDocument {

@@ -19,7 +19,7 @@ pub(super) struct Stalls {
 }
 
 impl Stalls {
-    /// `busy` is the age of the write to the log that is under way.
+    /// `busy` is the age of the log append that is under way.
     pub(super) fn outage(
         &mut self,
         status: &Status,

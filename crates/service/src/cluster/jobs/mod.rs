@@ -27,6 +27,7 @@ impl Service {
             crate::cluster::revocations::files::job(),
             crate::cluster::health::links::job(),
             crate::sharing::feed::listings::expiry_job(),
+            crate::applications::timers::job(),
         ];
         jobs.extend(crate::cluster::health::stores::jobs(self));
         jobs.extend(crate::cluster::health::files::matcher_job(self));

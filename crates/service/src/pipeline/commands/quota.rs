@@ -258,6 +258,7 @@ mod tests {
             fingerprint: Fingerprint(*key.as_bytes()),
             salt: number.into(),
             head: CommandHead {
+                approval: None,
                 office: Office::new("040-TP").unwrap(),
                 legal_basis: LegalBasis::Collection,
                 document: SourceDocument {

@@ -46,6 +46,14 @@ pub const OFFICES: Access = Access::Policy(&[Action::Submit(CommandName::Registe
 pub const READ_RECORD: Access = Access::Policy(&[Action::ReadPerson, Action::ReadOwnRecord]);
 pub const READ_ACCESS_LOG: Access = Access::Policy(&[Action::Audit, Action::ReadOwnRecord]);
 pub(crate) const CITIZENS: Access = Access::Policy(&[Action::ReadOwnRecord]);
+/// Citizens, and portals under a purpose.
+pub const APPLY: Access = Access::Policy(&[Action::ReadOwnRecord, Action::QueryPerson]);
+/// The same, and offices.
+pub const READ_APPLICATIONS: Access = Access::Policy(&[
+    Action::ReadPerson,
+    Action::ReadOwnRecord,
+    Action::QueryPerson,
+]);
 pub const AUDIT: Access = Access::Policy(&[Action::Audit]);
 pub const QUERY_PERSON: Access = Access::Policy(&[Action::QueryPerson]);
 /// Offices, and agencies under a purpose.
@@ -111,6 +119,7 @@ impl Row {
     pub fn bytes_max(&self, role: Role) -> usize {
         match (self.name, role) {
             (_, Role::Operator) => MESSAGE_BYTES_MAX,
+            ("PutApplicationScan", Role::Citizen | Role::Agency) => UPLOAD_BYTES_MAX,
             (_, Role::Citizen | Role::Auditor | Role::Planner) => SMALL_BYTES_MAX,
             ("PutCardImages" | "PutAttachment", _) => UPLOAD_BYTES_MAX,
             // Room for a reform of the administrative units.

@@ -13,7 +13,7 @@ use crate::CallContext;
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::{is_found, judge};
 
-fn refused(rejection: impl Into<Rejection>) -> ErrorDetail {
+pub(crate) fn refused(rejection: impl Into<Rejection>) -> ErrorDetail {
     ErrorDetail::rejected(rejected_to_wire(&rejection.into()))
 }
 

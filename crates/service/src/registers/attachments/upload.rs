@@ -25,16 +25,7 @@ pub(crate) async fn put_attachment(
     context: &CallContext,
     request: &v1::PutAttachmentRequest,
 ) -> Result<v1::PutAttachmentResponse, ErrorDetail> {
-    let content = request.content.clone();
-    if content.len() > BYTES_MAX {
-        let text = format!(
-            "a scan has at most {} MiB; scan at a lower resolution, or split the file",
-            BYTES_MAX >> 20
-        );
-        return Err(
-            ErrorDetail::new(Code::MessageTooLarge, text).because("attachment.too_large", &[])
-        );
-    }
+    check_size(&request.content)?;
     require_level(service, context, FeatureLevel::RELEASE_0_3).await?;
     let reading = service.open_reading(context, None).await?;
     let current = record(&reading, context, &request.pin)?;
@@ -55,8 +46,7 @@ pub(crate) async fn put_attachment(
     drop(reading);
 
     let store = store_for_upload(service).await?;
-    let file = run_decoder(move || describe(&content)).await;
-    let file = file.ok_or_else(|| unusable(Refusal::Damaged))??;
+    let file = inspect(request.content.clone()).await?;
     let mut of_event = scans.iter().filter(|it| it.supports(person, version));
     // A retry must build the same command. Storing the file again also replaces a lost one.
     let upload = if let Some(same) = of_event.find(|it| it.upload.file == file) {
@@ -79,6 +69,25 @@ pub(crate) async fn put_attachment(
         id: upload.id.to_string(),
         version: version.0,
     })
+}
+
+pub(crate) fn check_size(content: &[u8]) -> Result<(), ErrorDetail> {
+    if content.len() > BYTES_MAX {
+        let text = format!(
+            "a scan has at most {} MiB; scan at a lower resolution, or split the file",
+            BYTES_MAX >> 20
+        );
+        return Err(
+            ErrorDetail::new(Code::MessageTooLarge, text).because("attachment.too_large", &[])
+        );
+    }
+    Ok(())
+}
+
+/// Checks that a file is a harmless scan, and describes it.
+pub(crate) async fn inspect(content: bytes::Bytes) -> Result<ScanFile, ErrorDetail> {
+    let file = run_decoder(move || describe(&content)).await;
+    file.ok_or_else(|| unusable(Refusal::Damaged))?
 }
 
 fn describe(content: &[u8]) -> Result<ScanFile, ErrorDetail> {

@@ -4,7 +4,6 @@ use banyan_domain::cards::{Backlog, Card, CardId, CardView as _};
 use banyan_domain::indexes::Term;
 use banyan_domain::law::policy::{Action, Fields};
 use banyan_domain::registers::WorkQueue;
-use banyan_domain::sharing::directory::DirectoryView as _;
 use banyan_domain::units::Area;
 use banyan_domain::{
     AreaCode, AuditRecord, CalendarDate, CommandName, Decision, DocumentKind, DocumentNumber,
@@ -278,9 +277,13 @@ impl<'a> Source<'a> {
 
     fn correction(&self, record: PersonId) -> Result<Option<Box<Entry>>, ErrorDetail> {
         let (reading, person) = (&self.viewer.reading, self.person(record)?);
-        let is_listed =
-            self.may_read(&person) && corrections::next_open(reading, &person)? == Some(record);
-        let request = reading.read(|view| view.correction(record, None))?;
+        let oldest = corrections::answerable(reading, &person)?
+            .into_iter()
+            .next();
+        let request = oldest
+            .filter(|(first, _)| *first == record)
+            .map(|(_, request)| request);
+        let is_listed = self.may_read(&person) && request.is_some();
         let details = v1::WorkItem {
             correction: request.map(|it| corrections::show(&person, &it)),
             ..Default::default()

@@ -1,7 +1,8 @@
 //! Lists correction requests: a person's own, or an office's open tasks.
 
+use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Denial, Fields};
-use banyan_domain::registers::WorkQueue;
+use banyan_domain::registers::{WorkQueue, kept_record};
 use banyan_domain::sharing::directory::{Correction, DirectoryView as _};
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::units::Area;
@@ -42,8 +43,21 @@ pub(crate) async fn list_corrections(
             (None, Some(own)) => reading.read(|view| view.version(own))?,
             (None, None) => return open_in_area(&reading, actor, from, limit),
         };
-        let page = person.map(|person| of_person(&reading, actor, &person, limit));
-        Ok(page.transpose()?.unwrap_or_default())
+        let Some(person) = person else {
+            return Ok(Page::default());
+        };
+        if !may_see(&reading, actor, &person)? {
+            return Err(denied(actor, Denial::OutsideArea));
+        }
+        let requests = of_person(&reading, &person, limit)?;
+        let corrections = requests
+            .iter()
+            .map(|request| show(&person, request))
+            .collect();
+        Ok(Page {
+            corrections,
+            ..Default::default()
+        })
     };
     let page = service.read_apart(context, list).await?;
     let mut persons: Vec<_> = page
@@ -57,29 +71,26 @@ pub(crate) async fn list_corrections(
     service.disclose(context, reading, access, response).await
 }
 
-fn of_person(
+/// A person's latest requests, newest first in each record.
+pub(crate) fn of_person(
     reading: &ReadSnapshot,
-    actor: &Actor,
     person: &PersonVersion,
     limit: usize,
-) -> Result<Page, ErrorDetail> {
-    if !may_see(reading, actor, person)? {
-        return Err(denied(actor, Denial::OutsideArea));
-    }
-    let mut page = Page::default();
+) -> Result<Vec<Correction>, ErrorDetail> {
+    let (open, mut requests) = (answerable(reading, person)?, Vec::new());
     for record in person.all_records() {
         let mut number = None;
-        while page.corrections.len() < limit
+        while requests.len() < limit
             && number != Some(0)
             && let Some(request) = reading.read(|view| view.correction(record, number))?
         {
             number = Some(request.number.saturating_sub(1));
-            if request.resolution.is_some() || next_open(reading, person)? == Some(record) {
-                page.corrections.push(show(person, &request));
+            if request.resolution.is_some() || open.contains(&(record, request.clone())) {
+                requests.push(request);
             }
         }
     }
-    Ok(page)
+    Ok(requests)
 }
 
 fn open_in_area(
@@ -114,39 +125,43 @@ fn open_in_area(
         })
     })?;
     for record in records {
-        let found = reading.read(|view| {
-            let kept = view.version(record)?.and_then(|it| it.merged_into());
-            Ok(view
-                .version(kept.unwrap_or(record))?
-                .zip(view.correction(record, None)?))
-        })?;
-        if let Some((person, request)) = found
+        if let Some(person) = reading.read(|view| kept_record(view, record))?
             && may_see(reading, actor, &person)?
             && !reading.read(|view| view.is_withdrawn(&person))?
-            && next_open(reading, &person)? == Some(record)
+            && let open = answerable(reading, &person)?
+            && open.first().is_some_and(|(first, _)| *first == record)
         {
-            page.corrections.push(show(&person, &request));
+            page.corrections
+                .extend(open.iter().map(|(_, request)| show(&person, request)));
         }
     }
     Ok(page)
 }
 
-/// The record whose request a reply would close. Those of merged records wait their turn, because
-/// they may have the same number.
-pub(crate) fn next_open(
+/// The open requests that a reply can close, each with its record. A request of a merged record
+/// waits while an earlier one has its number, or below feature level 5 while any other is open.
+pub(crate) fn answerable(
     reading: &ReadSnapshot,
     person: &PersonVersion,
-) -> Result<Option<PersonId>, ErrorDetail> {
-    for record in person.all_records() {
-        let latest = reading.read(|view| view.correction(record, None))?;
-        if latest.is_some_and(|it| it.resolution.is_none()) {
-            return Ok(Some(record));
+) -> Result<Vec<(PersonId, Correction)>, ErrorDetail> {
+    reading.read(|view| {
+        let has_several = Feature::SeveralCorrections.is_on(view.features()?);
+        let mut open: Vec<(PersonId, Correction)> = Vec::new();
+        for record in person.all_records() {
+            for request in view.open_corrections(record)? {
+                if open
+                    .iter()
+                    .all(|(_, earlier)| has_several && earlier.number != request.number)
+                {
+                    open.push((record, request));
+                }
+            }
         }
-    }
-    Ok(None)
+        Ok(open)
+    })
 }
 
-fn may_see(
+pub(crate) fn may_see(
     reading: &ReadSnapshot,
     actor: &Actor,
     person: &PersonVersion,

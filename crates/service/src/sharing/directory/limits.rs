@@ -18,6 +18,7 @@ const OTHER_CALLS_MAX: u32 = 10_000;
 /// A write counts as this many calls, because even a rejected one stays in the audit trail.
 const WRITE_COST: u32 = 30;
 const CITIZEN_DAILY_WRITES_MAX: usize = 20;
+const CITIZEN_DAILY_UPLOADS_MAX: u32 = 30;
 
 /// Days since 1970-01-01 in Viet Nam.
 pub(crate) fn day_of(time_ms: i64) -> u32 {
@@ -56,11 +57,12 @@ impl<K: Ord, V: Default, const LENGTH_MS: i64> Windowed<K, V, LENGTH_MS> {
 pub(crate) struct Rates {
     calls: Windowed<Principal, u32, RATE_WINDOW_MS>,
     writes: Windowed<PersonId, Vec<blake3::Hash>, DAY_MS>,
+    uploads: Windowed<PersonId, u32, DAY_MS>,
 }
 
 impl Rates {
     /// Bounds the idempotency keys that a citizen can take from the registry. A retry is free.
-    pub(super) fn admit_write(
+    pub(crate) fn admit_write(
         &self,
         citizen: PersonId,
         key: &[u8],
@@ -77,6 +79,14 @@ impl Rates {
                 keys.push(key);
             }
             Ok(())
+        })
+    }
+
+    /// Counts a citizen's upload, and returns whether it is within the day's limit.
+    pub(crate) fn admit_upload(&self, citizen: PersonId, now_ms: i64) -> bool {
+        self.uploads.with(citizen, now_ms, |count, _| {
+            *count = count.saturating_add(1);
+            *count <= CITIZEN_DAILY_UPLOADS_MAX
         })
     }
 

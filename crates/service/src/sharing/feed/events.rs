@@ -11,7 +11,7 @@ use banyan_wire::v1::{ErrorDetail, ReadEventsRequest, ReadEventsResponse};
 
 use super::cursor::{Cursor, Position};
 use super::filter::{Filter, Scope};
-use super::page::{Page, Reader};
+use super::page::{Item, Page, Reader};
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::erased::spawn_blocking;
@@ -139,7 +139,17 @@ impl Page {
         let mut access = Access::new(method, Text::new(key.1).ok(), persons)
             .naming(self.items.iter().flat_map(|it| it.relatives.clone()));
         access.asked = count as u32;
-        access.released = [vec!["pin"], labels(&scope.purpose.released)].concat();
+        let is_application = |it: &Item| it.event.application.is_some();
+        access.released = vec!["pin"];
+        if !self.items.iter().all(is_application) {
+            access.released.extend(labels(&scope.purpose.released));
+        }
+        access.released.extend(
+            self.items
+                .iter()
+                .any(is_application)
+                .then_some("application"),
+        );
         let logged = service
             .record_access(context, access, reading.as_of())
             .await;

@@ -34,6 +34,8 @@ pub(super) struct Scope {
     pub(super) purpose: Grant,
     /// The list to which the purpose limits the feed.
     pub(super) customers: Option<FeedName>,
+    /// The organisation, if it follows the applications that it has filed under the purpose.
+    pub(super) portal: Option<String>,
     /// With the kinds that were asked for.
     pub(super) grant: FeedGrant,
     /// The granted kinds that were not.
@@ -95,7 +97,10 @@ impl Filter {
                 return Err(denied("the area is outside the purpose's area"));
             }
         }
+        let is_portal = purpose.terms.files_applications
+            && grant.kinds.contains(&EventKind::ApplicationChanged);
         Ok(Scope {
+            portal: is_portal.then(|| context.organisation().to_owned()),
             customers: super::listings::list_of(context, &purpose),
             purpose,
             areas: grant.area.into_iter().chain(narrowed_to).collect(),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use banyan_domain::applications::{ApplicationView as _, Portal};
 use banyan_domain::engine::Feature;
 use banyan_domain::person::read;
 use banyan_domain::sharing::directory::SharedField;
@@ -14,7 +15,7 @@ use banyan_domain::{AreaCode, CalendarDate, Event, EventKind, PersonId, View as 
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::{FeedUnits, ListingEnd};
 use banyan_wire::person::{birth_date_to_wire, pin_to_wire, stay_to_wire};
-use banyan_wire::v1::FeedEvent;
+use banyan_wire::v1::{ApplicationChange, FeedEvent};
 use tokio::time::Instant;
 
 use super::cursor::{Position, edition_at, settled};
@@ -134,6 +135,11 @@ impl Reader<'_> {
 
     /// What the scope shows now of something that follows a position.
     pub(super) fn item(&self, source: Source, before: Position) -> Read<Option<Item>> {
+        if let Source::Event(event) = source
+            && event.kind == EventKind::ApplicationChanged
+        {
+            return self.application(event, before);
+        }
         let units = before.units.unwrap_or(settled(self.edition));
         let list = |edition| {
             list_of_edition(self.view.units()?, edition)
@@ -241,10 +247,13 @@ impl Reader<'_> {
             let mut chunk = self.view.event_page(page.end.sequence + 1, CHUNK)?;
             chunk.retain(|event| event.sequence.get() < until);
             for event in &chunk {
-                if followed
-                    .as_ref()
-                    .is_none_or(|it| it.contains(&event.person))
-                {
+                let may_concern = match event.kind {
+                    EventKind::ApplicationChanged => self.scope.portal.is_some(),
+                    _ => followed
+                        .as_ref()
+                        .is_none_or(|it| it.contains(&event.person)),
+                };
+                if may_concern {
                     cost += RECORD_COST;
                     let before = Position {
                         sequence: event.sequence.get() - 1,
@@ -263,6 +272,51 @@ impl Reader<'_> {
             cost += CHUNK;
         }
         Ok(())
+    }
+
+    /// Tells the portal that filed an application, wherever the applicant lives and whatever has
+    /// become of their record.
+    fn application(&self, event: Event, before: Position) -> Read<Option<Item>> {
+        let Some(organisation) = &self.scope.portal else {
+            return Ok(None);
+        };
+        let missing =
+            || ViewFault::Unreadable(format!("event {} has no application", event.sequence.get()));
+        let (id, state) = self
+            .view
+            .application_event(event.sequence)?
+            .ok_or_else(missing)?;
+        let application = self.view.application(id)?.ok_or_else(missing)?;
+        let is_own = |it: &Portal| {
+            it.organisation.as_str() == organisation && it.purpose == self.scope.purpose.id
+        };
+        if !application.portal.as_ref().is_some_and(is_own) {
+            return Ok(None);
+        }
+        let sequence = event.sequence.get();
+        let applicant = self.view.version_at(event.person, event.version)?;
+        let shown = FeedEvent {
+            id: super::cursor::after(Some(&event)),
+            cursor: self.cursor_after(Position { sequence, ..before }, Some(&event))?,
+            sequence,
+            kind: event.kind.label().into(),
+            time_ms: event.time.get(),
+            pin: pin_to_wire(applicant.and_then(|it| it.pin).as_ref()),
+            pin_only: true,
+            application: Some(ApplicationChange {
+                id: id.to_string(),
+                procedure: application.filing.procedure.code(),
+                state: state.code(),
+            }),
+            ..Default::default()
+        };
+        Ok(Some(Item {
+            event: shown,
+            source: Source::Event(event),
+            person: event.person,
+            relatives: Vec::new(),
+            before,
+        }))
     }
 
     /// Tells the list's holder, unless a listing of another of the person's records goes on.
@@ -373,6 +427,7 @@ impl Reader<'_> {
                 .collect(),
             coverage: notice.coverage.map_or("", |it| it.label()).into(),
             cause: cause.into(),
+            application: None,
         };
         Ok(Some(Item {
             event: shown,

@@ -26,16 +26,28 @@
 //! | 0xc4 | tracking number 10 | the same, for a queueable command that was accepted directly |
 //! | 0xc5 | person 8, day as `yyyy-mm-dd` | the latest short stay that began on that day |
 //! | 0xc6 | an update's first event sequence 8, inverted; the officer's area | the update's id |
+//! | 0xc7 | tracking number 10 | `StoredApplication` |
+//! | 0xc8 | the applicant 8 | `StoredApplicationIds`, as for 0xc9 and 0xcb to 0xce |
+//! | 0xc9 | a person who was asked to agree 8 | the applications |
+//! | 0xca | a person who declined 8, the applicant 8 | the time |
+//! | 0xcb | list 1, locality 6, day as `yyyy-mm-dd`, tracking number 10 | the application |
+//! | 0xcc | last day as `yyyy-mm-dd`, tracking number 10 | the application |
+//! | 0xcd | number of a move request 4 | the application that waits for it |
+//! | 0xce | event sequence 8 | the application and its state |
+//! | 0xcf | year 2, month 1, locality 6, procedure 1 | `banyan.v1.ApplicationFigures` |
 
+use banyan_domain::applications::{ApplicationId, Month};
 use banyan_domain::residence::moves::MoveList;
 use banyan_domain::sharing::directory::DirectoryKey;
-use banyan_domain::{AreaCode, PersonId, Timestamp};
+use banyan_domain::{AreaCode, CalendarDate, PersonId, Timestamp};
 
+use super::tags::{
+    self, APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, PARENT_BARS, REGISTERED,
+};
 pub(in crate::state) use super::tags::{
     ALIAS, ATTACHMENT, ATTACHMENTS, CORRECTION, CURRENT, DIRECT_OUTCOME, DRAFT, DRAFT_REPLACED,
     IMPORT, LISTED_MOVE, MOVE, OPEN, OPEN_MOVE, RECEIPT, REPLACED, SUBJECT, UPDATE,
 };
-use super::tags::{APPROVALS, ARRIVAL, DRAFT_BYTES, FIRST_USE, LAST_MOVE, PARENT_BARS, REGISTERED};
 
 /// The stored form of a key.
 #[must_use]
@@ -84,6 +96,38 @@ pub fn key(key: &DirectoryKey) -> Vec<u8> {
             [&[DRAFT_BYTES], format!("{day}{}", id.as_str()).as_bytes()].concat()
         }
         DirectoryKey::Move(number) => [&[MOVE][..], &number.to_be_bytes()].concat(),
+        DirectoryKey::Application(id) => [&[tags::APPLICATION][..], id.as_bytes()].concat(),
+        DirectoryKey::FiledBy(person) => [&[tags::FILED_BY][..], &person.0.to_be_bytes()].concat(),
+        DirectoryKey::AskedOf(person) => [&[tags::ASKED_OF][..], &person.0.to_be_bytes()].concat(),
+        DirectoryKey::Declined(person, applicant) => [
+            &[tags::DECLINED][..],
+            &person.0.to_be_bytes(),
+            &applicant.0.to_be_bytes(),
+        ]
+        .concat(),
+        DirectoryKey::ListedApplication(list, locality, day, id) => [
+            &[tags::LISTED_APPLICATION, *list as u8][..],
+            &super::locality_bytes(locality),
+            &application_suffix(*day, *id),
+        ]
+        .concat(),
+        DirectoryKey::ApplicationTimer(day, id) => [
+            &[tags::APPLICATION_TIMER][..],
+            &application_suffix(*day, *id),
+        ]
+        .concat(),
+        DirectoryKey::ApplicationOfMove(number) => {
+            [&[tags::APPLICATION_OF_MOVE][..], &number.to_be_bytes()].concat()
+        }
+        DirectoryKey::ApplicationEvent(sequence) => {
+            [&[tags::APPLICATION_EVENT][..], &sequence.0.to_be_bytes()].concat()
+        }
+        DirectoryKey::ApplicationFigures(month, locality, procedure) => [
+            &figures_prefix(*month)[..],
+            &super::locality_bytes(locality),
+            &[*procedure as u8],
+        ]
+        .concat(),
         DirectoryKey::LastMove => vec![LAST_MOVE],
         DirectoryKey::OpenMove(person) => [&[OPEN_MOVE][..], &person.0.to_be_bytes()].concat(),
         DirectoryKey::ListedMove(list, locality, time, number) => [
@@ -142,4 +186,22 @@ pub(in crate::state) fn listed_move(list: MoveList, suffix: &[u8]) -> Option<(Ti
     let (time, rest) = suffix.split_first_chunk()?;
     let time = Timestamp(order(list, i64::from_be_bytes(*time)));
     Some((time, u32::from_be_bytes(*rest.first_chunk()?)))
+}
+
+/// What orders the applications of a list.
+pub(in crate::state) fn application_suffix(day: CalendarDate, id: ApplicationId) -> Vec<u8> {
+    [day.to_string().as_bytes(), id.as_bytes()].concat()
+}
+
+/// The day and tracking number in an [`application_suffix`].
+pub(in crate::state) fn listed_application(suffix: &[u8]) -> Option<(CalendarDate, ApplicationId)> {
+    let (day, id) = suffix.split_last_chunk()?;
+    let day = CalendarDate::parse(str::from_utf8(day).ok()?).ok()?;
+    Some((day, ApplicationId::from_bytes(*id)))
+}
+
+/// What the keys of a month's figures begin with.
+pub(in crate::state) const fn figures_prefix(month: Month) -> [u8; 4] {
+    let [high, low] = month.year.to_be_bytes();
+    [tags::APPLICATION_FIGURES, high, low, month.month]
 }

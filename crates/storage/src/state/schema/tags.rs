@@ -184,6 +184,24 @@ tags! {
     pub(crate) ARRIVAL = 0xc5;
     /// Tag of an update from a list.
     pub(crate) UPDATE = 0xc6;
+    /// Tag of an online application.
+    pub(crate) APPLICATION = 0xc7;
+    /// Tag of a person's applications.
+    pub(crate) FILED_BY = 0xc8;
+    /// Tag of a person's requests for agreement.
+    pub(crate) ASKED_OF = 0xc9;
+    /// Tag of a refusal to agree.
+    pub(crate) DECLINED = 0xca;
+    /// Tag of an application in an office's list.
+    pub(crate) LISTED_APPLICATION = 0xcb;
+    /// Tag of an application by the day on which it lapses or expires.
+    pub(crate) APPLICATION_TIMER = 0xcc;
+    /// Tag of the application that waits for a move request.
+    pub(crate) APPLICATION_OF_MOVE = 0xcd;
+    /// Tag of the subject of an application's event.
+    pub(crate) APPLICATION_EVENT = 0xce;
+    /// Tag of a month's figures of a procedure.
+    pub(crate) APPLICATION_FIGURES = 0xcf;
     /// Tag of open work by locality and queue.
     pub(crate) WORK = 0xd0;
     /// Tag of the country's count of open work.

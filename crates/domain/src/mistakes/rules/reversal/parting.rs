@@ -216,6 +216,7 @@ impl Steps<'_> {
             let source = event.subject().made.provenance.clone();
             self.author = Some(source.actor);
             let head = CommandHead {
+                approval: None,
                 office: source.office,
                 legal_basis: source.legal_basis,
                 document: source.document,

@@ -44,7 +44,7 @@ impl Register for Corrections {
         Ok(())
     }
 
-    /// The requests of merged records are answered one at a time.
+    /// A person has one item, however many requests are open.
     fn open_work(&self, view: &dyn View, person: &PersonVersion) -> Read<Vec<WorkEntry>> {
         for record in person.all_records() {
             if is_open(view, record)? {
@@ -79,7 +79,7 @@ impl Register for Corrections {
                 for number in 1..latest.number {
                     expect(DirectoryKey::Correction(record, Some(number)), None)?;
                 }
-                if latest.resolution.is_none() {
+                if !view.open_corrections(record)?.is_empty() {
                     expect(DirectoryKey::OpenCorrection(record), None)?;
                 }
             }

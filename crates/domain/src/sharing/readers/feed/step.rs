@@ -38,10 +38,13 @@ pub trait EventLog: View {
         }
         loop {
             let page = self.event_page(low, PAGE)?;
-            let is_own = |it: &&Event| (it.person, it.version) == (version.person, version.version);
+            let is_own = |it: &&Event| {
+                it.kind.makes_version()
+                    && (it.person, it.version) == (version.person, version.version)
+            };
             match (page.iter().find(is_own), page.last()) {
                 (None, Some(last)) if last.log_index == index => low = last.sequence.get() + 1,
-                (found, _) => return Ok(found.copied().filter(|it| it.kind.makes_version())),
+                (found, _) => return Ok(found.copied()),
             }
         }
     }
