@@ -9,6 +9,7 @@ mod former;
 mod pages;
 mod picker;
 mod source;
+mod wizard;
 
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::CommandName;
@@ -25,6 +26,7 @@ pub(crate) use field::{Field, choices};
 pub(crate) use finder::find_person;
 pub(crate) use picker::{own_place, wards};
 pub(crate) use source::source_fields;
+pub(crate) use wizard::{Question, Wizard};
 
 #[derive(Default)]
 pub(crate) struct Form {

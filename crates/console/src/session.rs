@@ -16,6 +16,7 @@ use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use banyan_domain::Role;
+use banyan_domain::registers::attachments;
 use banyan_oidc::Providers;
 use banyan_service::pipeline::admission::{Arrival, Gate};
 use banyan_service::pipeline::limiter::ConcurrencyLimiter;
@@ -30,7 +31,9 @@ use crate::input::FORM_BYTES_MAX;
 use sign_in::SignIn;
 
 const UPLOAD_BYTES_MAX: usize = 32 << 20;
-/// Uploads held in memory at one time. One caller gets half of them.
+/// One scan, and the answers of its form.
+const CITIZEN_UPLOAD_BYTES_MAX: usize = attachments::BYTES_MAX + FORM_BYTES_MAX;
+/// Uploads held in memory at one time, of officers and again of citizens. One caller gets half.
 const UPLOADS_MAX: usize = 8;
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -73,7 +76,8 @@ pub struct Console {
     service: Service,
     gate: Arc<Gate>,
     sign_in: SignIn,
-    uploads: ConcurrencyLimiter,
+    /// Those of officers, and those of citizens, who must not crowd them out.
+    uploads: [ConcurrencyLimiter; 2],
 }
 
 impl Console {
@@ -89,7 +93,7 @@ impl Console {
             pages: crate::pages(service.clone(), Arc::clone(&gate))
                 .layer(DefaultBodyLimit::disable()),
             sign_in: SignIn::new(service.clone(), providers, idle_timeout),
-            uploads: ConcurrencyLimiter::new(UPLOADS_MAX),
+            uploads: [UPLOADS_MAX; 2].map(ConcurrencyLimiter::new),
             service,
             gate,
         }
@@ -209,18 +213,29 @@ impl Console {
         request: Request,
     ) -> Result<Response, Notice> {
         let (mut head, body) = request.into_parts();
+        let is_citizen = caller.actor.citizen().is_some();
         let is_upload = text(&head.headers, "content-type").starts_with("multipart/form-data")
-            && self.may_upload(&caller).await;
-        let limit = if is_upload {
-            UPLOAD_BYTES_MAX
-        } else {
-            FORM_BYTES_MAX
+            && match is_citizen {
+                // A page on which no file was chosen needs no permit.
+                true => {
+                    head.uri.path().starts_with(crate::portal::APPLICATIONS)
+                        && body
+                            .size_hint()
+                            .upper()
+                            .is_none_or(|it| it > FORM_BYTES_MAX as u64)
+                }
+                false => self.may_upload(&caller).await,
+            };
+        let limit = match (is_upload, is_citizen) {
+            (false, _) => FORM_BYTES_MAX,
+            (true, true) => CITIZEN_UPLOAD_BYTES_MAX,
+            (true, false) => UPLOAD_BYTES_MAX,
         };
         if body.size_hint().lower() > limit as u64 {
             return Err(TOO_LARGE);
         }
         let permit = is_upload.then(|| {
-            self.uploads
+            self.uploads[usize::from(is_citizen)]
                 .take(&caller.actor.principal, self.service.clock.monotonic())
         });
         let _permit = permit.transpose().map_err(|_| BUSY)?;

@@ -98,7 +98,8 @@ async fn serve(mut page: Page, mut head: Parts, mut body: Body, next: Next) -> R
             (Stage::Saved, _) => return already_saved(&page, view, view.result.as_deref()),
             (Stage::Draft, "review" | "saved") => "&step=review",
             (Stage::Draft, "check") => "&step=check",
-            (Stage::Draft, _) => "&step=edit",
+            (Stage::Draft, at) if at.parse::<u8>().is_ok() => &format!("&step=edit&page={at}"),
+            (Stage::Draft, _) => "&step=edit&page=0",
         };
         if visit.is_replay() {
             head.method = Method::POST;

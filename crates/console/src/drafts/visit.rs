@@ -12,6 +12,8 @@ use crate::i18n::Language;
 pub(crate) enum Step {
     New,
     Edit,
+    /// One of the pages of a form that has several.
+    Page(usize),
     /// The fields with their errors.
     Check,
     Review,
@@ -132,6 +134,7 @@ pub(super) fn address(path: &str, id: &str, step: Option<Step>) -> String {
     let at = match step {
         None => "",
         Some(Step::New | Step::Edit) => "&at=edit",
+        Some(Step::Page(number)) => &format!("&at={number}"),
         Some(Step::Check) => "&at=check",
         Some(Step::Review) => "&at=review",
         Some(Step::Saved) => "&at=saved",

@@ -222,6 +222,18 @@ impl Field {
         }
     }
 
+    /// For a user who may not look anybody up: a person's number is only checked for its form.
+    pub(super) fn unnamed(mut self, input: &Input) -> Self {
+        self.is_tabled = false;
+        if self.control != Control::Person {
+            return self;
+        }
+        self.control = Control::Digits;
+        self.hint.take_if(|key| key == "form.person_hint");
+        let is_bad = banyan_domain::Pin::parse(&input.digits(&self.name)).is_err();
+        self.refuse_if(is_bad, "job.bad_number")
+    }
+
     pub(crate) fn required(self) -> Self {
         Self {
             optional: false,

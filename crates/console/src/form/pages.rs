@@ -63,13 +63,30 @@ impl Form {
             button.button name="step" value="review" { (page.t("form.continue")) }
             span.muted data-draft-state="kept" hidden { (page.t("draft.kept")) }
         };
+        let title = page.t(&self.title);
+        let body = html! {
+            h1 { (title) }
+            (self.alert(page, problems, advice))
+            (self.frame(page, input, fields, buttons))
+        };
+        if problems.is_empty() {
+            return page.render_bare(title, body);
+        }
+        let title = page.tf("form.error_title", &[&title]);
+        (
+            StatusCode::UNPROCESSABLE_ENTITY,
+            page.render_bare(&title, body),
+        )
+            .into_response()
+    }
+
+    /// The list of problems, each with a link to its field.
+    pub(super) fn alert(&self, page: &Page, problems: &[Problem], advice: Option<Html>) -> Html {
         // Rows of a family share their labels. Each row still shows its own problem.
         let (mut seen, mut distinct) = (BTreeSet::new(), problems.to_vec());
         distinct
             .retain(|(at, text)| seen.insert((at.map(|at| &self.fields[at].label), text.clone())));
-        let title = page.t(&self.title);
-        let body = html! {
-            h1 { (title) }
+        html! {
             @if !problems.is_empty() {
                 .notice.bad role="alert" tabindex="-1" autofocus {
                     h2 { (page.t("form.problem")) }
@@ -87,17 +104,7 @@ impl Form {
                     @if let Some(advice) = advice { (advice) }
                 }
             }
-            (self.frame(page, input, fields, buttons))
-        };
-        if problems.is_empty() {
-            return page.render_bare(title, body);
         }
-        let title = page.tf("form.error_title", &[&title]);
-        (
-            StatusCode::UNPROCESSABLE_ENTITY,
-            page.render_bare(&title, body),
-        )
-            .into_response()
     }
 
     pub(super) async fn review(
@@ -144,7 +151,7 @@ impl Form {
         page.render_bare(page.t("form.review"), body)
     }
 
-    fn frame(&self, page: &Page, input: &Input, content: Html, buttons: Html) -> Html {
+    pub(super) fn frame(&self, page: &Page, input: &Input, content: Html, buttons: Html) -> Html {
         let unconfirmed = input.get("unconfirmed");
         html! {
             @if !unconfirmed.is_empty() {

@@ -5,28 +5,9 @@ use banyan_wire::v1::command::Kind;
 use maud::{Html, html};
 
 use super::record::own_pin;
-use super::{CITIZENS, OFFICE};
+use super::{APPLICATIONS, OFFICE};
 use crate::form::{Field, Form};
 use crate::{Input, Page, Reply, person, ui};
-
-pub(super) async fn own(page: Page) -> Reply {
-    page.require(CITIZENS)?;
-    let listed = page
-        .call(v1::ListCorrectionsRequest {
-            purpose: page.purpose(),
-            ..Default::default()
-        })
-        .await?;
-    page.saw(listed.as_of.as_ref());
-    let body = html! {
-        p.lead { (page.t("portal.corrections_lead")) }
-        @if listed.corrections.iter().all(|it| it.resolved_ms != 0) {
-            .actions { a.button href="/console/me/corrections/new" { (page.t("portal.request")) } }
-        }
-        @for correction in &listed.corrections { (summary(&page, correction)) }
-    };
-    Ok(page.render(page.t("portal.corrections"), body))
-}
 
 pub(super) async fn request(page: Page, input: Input) -> Reply {
     let request = v1::RequestCorrection {
@@ -48,18 +29,18 @@ pub(super) async fn request(page: Page, input: Input) -> Reply {
         kind: Some(Kind::RequestCorrection(Box::new(request))),
     };
     form.run(&page, &input, command).await?;
-    Ok(ui::redirect("/console/me/corrections"))
+    Ok(ui::redirect(APPLICATIONS))
 }
 
-fn summary(page: &Page, correction: &v1::Correction) -> Html {
+pub(super) fn summary(page: &Page, correction: &v1::Correction) -> Html {
     let (tone, state) = match (correction.resolved_ms, correction.upheld) {
         (0, _) => ("warn", "portal.waiting"),
         (_, true) => ("good", "portal.upheld"),
         (_, false) => ("bad", "portal.declined"),
     };
     html! {
-        section.card.narrow {
-            h2 { (page.tf("portal.request_number", &[&correction.number])) " " span.tag.(tone) { (page.t(state)) } }
+        li.card {
+            h3 { (page.tf("portal.request_number", &[&correction.number])) " " span.tag.(tone) { (page.t(state)) } }
             (person::recorded(vec![
                 (page.t("portal.sent"), ui::time(correction.requested_ms)),
                 (page.t("portal.request_head"), correction.text.clone()),

@@ -1,9 +1,16 @@
 //! The citizen portal.
 
 mod accesses;
+mod answer;
+mod application;
 mod card;
 mod corrections;
+mod extras;
+mod filing;
 mod followers;
+mod forms;
+mod home;
+mod own;
 mod record;
 
 use axum::Router;
@@ -13,12 +20,29 @@ use crate::route::{get, get_post};
 use crate::{Console, Group, Link};
 
 const CITIZENS: &[&str] = &["citizen"];
+const HOME: &str = "/console/me/home";
+/// Citizens can upload files only to pages under this path.
+pub(crate) const APPLICATIONS: &str = "/console/me/applications";
 
 pub(crate) const GROUP: Group = Group {
     routes,
-    messages: include_str!("messages.txt"),
+    messages: concat!(
+        include_str!("messages.txt"),
+        include_str!("applications.txt")
+    ),
     style: include_str!("style.css"),
+    script: include_str!("script.js"),
     navigation: &[
+        Link {
+            label: "portal.home",
+            path: HOME,
+            roles: CITIZENS,
+        },
+        Link {
+            label: "portal.applications",
+            path: APPLICATIONS,
+            roles: CITIZENS,
+        },
         Link {
             label: "portal.record",
             path: "/console/me",
@@ -39,17 +63,26 @@ pub(crate) const GROUP: Group = Group {
             path: followers::PATH,
             roles: CITIZENS,
         },
-        Link {
-            label: "portal.corrections",
-            path: "/console/me/corrections",
-            roles: CITIZENS,
-        },
     ],
-    ..Group::EMPTY
 };
 
 fn routes() -> Router<Console> {
     Router::new()
+        .route(HOME, get(home::show))
+        .route(APPLICATIONS, get(home::list))
+        .route(
+            "/console/me/applications/new/{form}",
+            get_post(forms::fill_in),
+        )
+        .route("/console/me/applications/{id}", get(application::show))
+        .route(
+            "/console/me/applications/{id}/file",
+            get(application::download),
+        )
+        .route(
+            "/console/me/applications/{id}/{action}",
+            get_post(answer::give),
+        )
         .route("/console/me", get(record::show))
         .route("/console/me/card", get(card::show))
         .route("/console/me/card/{card}/lost", get_post(card::report_lost))
@@ -59,7 +92,6 @@ fn routes() -> Router<Console> {
             "/console/me/followers/{action}",
             get_post(followers::change),
         )
-        .route("/console/me/corrections", get(corrections::own))
         .route(
             "/console/me/corrections/new",
             get_post(corrections::request),

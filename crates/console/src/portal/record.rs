@@ -3,7 +3,8 @@
 use banyan_wire::v1;
 use maud::html;
 
-use super::{CITIZENS, card};
+use super::CITIZENS;
+use super::own::Own;
 use crate::{Failure, Page, Reply, person, ui};
 
 /// The signed-in citizen's PIN. No portal page takes a person from the request.
@@ -13,22 +14,11 @@ pub(super) async fn own_pin(page: &Page) -> Result<String, Failure> {
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let pin = own_pin(&page).await?;
-    let own = page.look_up(&pin).await?.ok_or(Failure::NotFound)?;
-    // Cards are not enabled until an upgrade is finalized.
-    let cards = card::read(&page, pin.clone()).await.unwrap_or_default();
-    let found = page
-        .call(v1::GetResidenceRequest {
-            pin,
-            purpose: page.purpose(),
-            ..Default::default()
-        })
-        .await?;
-    page.saw(found.as_of.as_ref());
-    let household = found
-        .residence
-        .and_then(|it| it.household)
-        .unwrap_or_default();
+    let mut known = Own::read(&page).await?;
+    // A cut-off node cannot list them, and still shows the rest.
+    drop(known.read_children(&page).await);
+    let children = ui::join("\n", known.children());
+    let (own, household) = (known.record, known.residence.household.unwrap_or_default());
     let lacks_head = !household.members.is_empty()
         && household
             .members
@@ -60,6 +50,7 @@ pub(super) async fn show(page: Page) -> Reply {
         person::marital_status(&page, &own),
     )];
     family.extend(person::family(&page, &own, &data));
+    family.push((page.t("portal.children"), children));
     let sections = [
         ("portal.personal", person::personal(&page, &own, &data)),
         ("portal.residence", person::residence(&page, &own, &data)),
@@ -71,16 +62,14 @@ pub(super) async fn show(page: Page) -> Reply {
     ];
     let body = html! {
         .panel.own { h1 { (person::name(&own)) } (page.t("field.pin")) strong { (own.pin) } }
-        @for ready in cards.iter().filter(|it| card::is_ready(it)) { (card::collection(&page, ready)) }
-        .narrow { (crate::drafts::list(&page).await) }
+        .actions {
+            a.button href="/console/me/documents" { (page.t("portal.get_confirmation")) }
+            a.button.secondary href="/console/me/corrections/new" { (page.t("portal.request")) }
+        }
         @for (title, rows) in sections {
             @if rows.iter().any(|(_, value)| !value.is_empty()) {
                 section.card.narrow { h2 { (page.t(title)) } (person::recorded(rows)) }
             }
-        }
-        .actions {
-            a.button href="/console/me/documents" { (page.t("portal.get_confirmation")) }
-            a.button.secondary href="/console/me/corrections/new" { (page.t("portal.request")) }
         }
     };
     Ok(page.render_bare(page.t("portal.record"), body))

@@ -15,15 +15,16 @@ function labelCells() {
 }
 
 /**
- * Lets a phone fold a long menu into one button, which names the current page.
+ * Lets a phone fold a long menu into one button. That of tabs names the current one.
  * @param {HTMLElement} menu
  * @returns {void}
  */
 function foldMenu(menu) {
   if (menu.querySelectorAll("a").length <= 3) return;
-  const textContent = menu.querySelector("[aria-current]")?.textContent ?? menu.ariaLabel;
+  const current = menu.querySelector("nav.tabs [aria-current]")?.textContent;
+  const textContent = current ?? menu.ariaLabel;
   const button = document.createElement("button");
-  const ariaLabel = `${menu.ariaLabel}: ${textContent}`;
+  const ariaLabel = current ? `${menu.ariaLabel}: ${current}` : null;
   Object.assign(button, { type: "button", className: "fold", textContent, ariaLabel, ariaExpanded: false });
   button.addEventListener("click", () => (button.ariaExpanded = button.ariaExpanded !== "true"));
   menu.prepend(button);

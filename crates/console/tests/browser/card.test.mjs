@@ -199,7 +199,7 @@ test("a card and its holder", async (t) => {
     await follow(office, "Apply for a card");
     assert.equal(await office.textContent("[name=ground] :checked"), "Lost card");
 
-    await follow(citizen, "Corrections");
+    await follow(citizen, "My applications");
     await visit(citizen, "Request a correction", "portal-request");
     await save(citizen, { text: "Dân tộc của tôi là <i>Thái</i>." });
     await shows(citizen, /Waiting[^]*<i>Thái<\/i>/);
