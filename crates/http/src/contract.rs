@@ -78,6 +78,14 @@ pub(crate) fn required(message: &str) -> &'static str {
         "Officer" => "organisation role",
         "Purpose" => "title legal_basis daily_limit miss_limit",
         "FeedGrant" => "kinds area daily_limit",
+        "FileApplication" => "filing",
+        "Filing" => "procedure command",
+        "NewbornHousehold" => "other_pin relation",
+        "AnswerApplication" | "ApplicationStep" => "id action",
+        "DecideApplication" => "id action note expected_version",
+        "ApproveApplication" => "id expected_version command",
+        "GetApplication" | "GetApplicationFile" => "id",
+        "PutApplicationScan" => "content",
         "Draft" => "kind id",
         "ReservePin" => "id birth_date sex birth_registration_place",
         _ => "",
@@ -126,6 +134,24 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     ("Image", "position", "ImagePosition"),
     ("BiometricFinding", "kind", "FindingKind"),
     ("BiometricFinding", "decision", "ReviewDecision"),
+    (
+        "Application Filing ApplicationChange ApplicationFigures",
+        "procedure",
+        "Procedure",
+    ),
+    ("Application ApplicationChange", "state", "ApplicationState"),
+    ("Application", "legal_basis", "LegalBasis"),
+    ("Application", "source", "DocumentKind"),
+    ("ApplicationEntry", "action", "ApplicationAction"),
+    ("ApplicationParty", "role", "PartyRole"),
+    ("ApplicationParty", "agreement", "Agreement"),
+    ("AppliedBirth", "sex", "Sex"),
+    ("AppliedStay", "absence", "AbsenceCase"),
+    (
+        "NewbornHousehold AppliedMember AppliedJoining",
+        "relation",
+        "Relation",
+    ),
 ];
 
 /// Members with a fixed set of words that no protobuf enumeration lists.
@@ -170,6 +196,8 @@ pub(crate) fn example(operation: &str) -> String {
     let images = r#""images": [{"position": "right_thumb", "content": "iVBORw0KGgo"}]"#;
     let search = format!(r#""purpose": "police", "case_number": "117/2026", {images}"#);
     let tracking = r#""tracking": "Q-7K3M-9XWD-2HRT-B5NC""#;
+    let application = r#""id": "A-7K3M-9XWD-2HRT-B5NC""#;
+    let citizen = format!(r#""purpose": "portal", {pin}"#);
     let members = match operation {
         "Submit" => command,
         "SubmitBatch" => format!(r#""submissions": [{{{key}, {command}}}]"#),
@@ -218,6 +246,19 @@ pub(crate) fn example(operation: &str) -> String {
         "ChangeCustomers" => format!(r#""purpose": "bank", "add": [{{{who}}}]"#),
         "ChangeFollower" => r#""action": "end", "organisation": "bank", "purpose": "bank""#.into(),
         "ListCustomers" => r#""purpose": "bank""#.into(),
+        "FileApplication" => format!(
+            r#"{citizen}, "filing": {{"procedure": "temporary_residence", "command": {{"register_stay": {{
+            {pin}, "place": {{"ward": "16681", "detail": "12 Lê Lợi"}},
+            "from": "2027-03-01", "until": "2027-12-31"}}}}}}"#
+        ),
+        "AnswerApplication" => format!(r#"{citizen}, {application}, "action": "withdraw""#),
+        "DecideApplication" => format!(
+            r#"{application}, "action": "ask", "note": "Hợp đồng thuê nhà", "expected_version": 1"#
+        ),
+        "ListApplications" => r#""list": "queue""#.into(),
+        "GetApplication" | "GetApplicationFile" => format!(r#""purpose": "portal", {application}"#),
+        "PutApplicationScan" => format!(r#"{citizen}, "content": "iVBORw0KGgo""#),
+        "GetApplicationReport" => r#""year": 2027, "month": 3"#.into(),
         _ => String::new(),
     };
     format!("{{{members}}}")

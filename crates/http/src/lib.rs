@@ -171,13 +171,12 @@ async fn read(
     let size = Size::Bytes(body.len());
     let parse = move || (route.parse)(&body);
     let mut call = service.compute(actor, size, parse).await?;
-    if let Call::Submit(submit) = &mut call {
+    if let Some(in_body) = idempotency_key(&mut call) {
         let key =
             uuid::Uuid::parse_str(header_text(&head.headers, "idempotency-key").trim_matches('"'));
         let key = key.ok().map(|key| Bytes::copy_from_slice(key.as_bytes()));
-        let key =
-            key.filter(|key| submit.idempotency_key.is_empty() || submit.idempotency_key == key);
-        submit.idempotency_key = key.ok_or_else(|| {
+        let key = key.filter(|key| in_body.is_empty() || *in_body == *key);
+        *in_body = key.ok_or_else(|| {
             ErrorDetail::new(
                 Code::IdempotencyKeyInvalid,
                 "the Idempotency-Key header must hold a UUID of version 4 or 7, and the body no other key",
@@ -185,6 +184,17 @@ async fn read(
         })?;
     }
     Ok(call)
+}
+
+/// The key of a write that takes it from the `Idempotency-Key` header.
+fn idempotency_key(call: &mut Call) -> Option<&mut Bytes> {
+    match call {
+        Call::Submit(it) => Some(&mut it.idempotency_key),
+        Call::FileApplication(it) => Some(&mut it.idempotency_key),
+        Call::AnswerApplication(it) => Some(&mut it.idempotency_key),
+        Call::DecideApplication(it) => Some(&mut it.idempotency_key),
+        _ => None,
+    }
 }
 
 /// The operation's limit, with room for base64.

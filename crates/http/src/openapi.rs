@@ -62,7 +62,7 @@ pub(crate) static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
                 "default": error,
             },
         });
-        if (route.row)().is_single_write() {
+        if (route.parse)(b"{}").is_ok_and(|mut it| crate::idempotency_key(&mut it).is_some()) {
             operation["parameters"] = json!([{
                 "name": "Idempotency-Key",
                 "in": "header",

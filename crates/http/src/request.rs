@@ -13,7 +13,8 @@ use banyan_wire::errors::Code;
 use banyan_wire::relation::other_words;
 use banyan_wire::text;
 use banyan_wire::v1::{
-    ChangeCustomersRequest, ErrorDetail, PutAttachmentRequest, PutCardImagesRequest,
+    ChangeCustomersRequest, ErrorDetail, PutApplicationScanRequest, PutAttachmentRequest,
+    PutCardImagesRequest,
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -64,7 +65,12 @@ pub fn translate(message: &str, json: &[u8]) -> Result<Vec<u8>, ErrorDetail> {
             ErrorDetail::new(Code::InvalidFields, text)
         }));
     }
-    let bytes_max = if [PutCardImagesRequest::NAME, PutAttachmentRequest::NAME].contains(&message) {
+    let uploads = [
+        PutCardImagesRequest::NAME,
+        PutAttachmentRequest::NAME,
+        PutApplicationScanRequest::NAME,
+    ];
+    let bytes_max = if uploads.contains(&message) {
         UPLOAD_BYTES_MAX
     } else {
         MESSAGE_BYTES_MAX
@@ -349,6 +355,7 @@ impl<'de> Visitor<'de> for &mut Value<'_> {
 #[cfg(test)]
 mod tests {
     use banyan_wire::json::Person;
+    use banyan_wire::json::applications::Application;
     use banyan_wire::v1;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
@@ -385,6 +392,81 @@ mod tests {
             serde_json::json!(person)["data"],
             DATA.parse::<serde_json::Value>().unwrap()
         );
+    }
+
+    #[test]
+    fn a_filing_is_read_in_the_shape_that_responses_have() {
+        let read = |filing: &str| {
+            let request = format!(r#"{{"filing": {filing}}}"#);
+            parse::<v1::FileApplicationRequest>(request.as_bytes())
+                .unwrap()
+                .filing
+        };
+        let place = r#""place": {"ward": "16681", "detail": "Xóm 3"}"#;
+        let (pin, other) = (r#""pin": "040190012345""#, r#""other_pin": "001085004321""#);
+        let (date, until) = (r#""date": "2026-03-02""#, r#""until": "2026-04-02""#);
+        let host = format!(r#""host": {{"name": "Vi An", {pin}}}"#);
+        let relation = r#""relation": "other", "relation_text": "dâu""#;
+        let household = format!(
+            r#"{place}, {date}, "members": [{{{pin}, {relation}}}], "consented": true, "number": "7""#
+        );
+        let parent = format!(r#"{{"name": {{"given": "An"}}, {pin}, "nationality": "VN"}}"#);
+        let birth = format!(
+            r#""name": {{"given": "Na"}}, "birth_date": "2026-03-02", "sex": "female",
+            "birth_registration_{}, "native_{}, "birth_{}, "ethnicity": "01", "nationalities": ["LA"],
+            "father": {parent}, "mother": {parent}, "legal_representative": {parent}"#,
+            &place[1..],
+            &place[1..],
+            &place[1..]
+        );
+        let passport = r#"{"passport": {"number": "X1", "country": "LA", "name": "NOY"}}"#;
+        for (kind, members) in [
+            ("register_birth", birth),
+            (
+                "record_death",
+                format!(r#"{pin}, "death": {{"kind": "deceased", {date}, {place}}}"#),
+            ),
+            (
+                "register_marriage",
+                format!("{pin}, {other}, {date}, {place}"),
+            ),
+            ("register_household", format!("{pin}, {household}")),
+            (
+                "join_household",
+                format!(r#"{pin}, {other}, {relation}, {date}, "consented": true"#),
+            ),
+            (
+                "register_stay",
+                format!(r#"{pin}, {place}, "from": "2026-03-02", {until}, {host}"#),
+            ),
+            (
+                "end_stay",
+                format!(
+                    r#"{pin}, "others": ["001085004321"], "from": "2026-03-02", "last_day": "2026-03-03""#
+                ),
+            ),
+            (
+                "notify_stay",
+                format!(
+                    r#"{place}, "arrived_ms": 5, {until}, "reason": "Thăm", "guests": [{{{pin}}}, {passport}], {host}"#
+                ),
+            ),
+            (
+                "request_move",
+                format!("{household}, {other}, {until}, {host}"),
+            ),
+        ] {
+            let json = format!(
+                r#"{{"procedure": "move", "command": {{"{kind}": {{{members}}}}},
+                "household": {{{other}, {relation}}}, {place}}}"#
+            );
+            let application = v1::Application {
+                filing: read(&json),
+                ..Default::default()
+            };
+            let shown = serde_json::json!(Application::of(&application))["filing"].to_string();
+            assert!(read(&shown) == application.filing, "{shown}");
+        }
     }
 
     #[test]

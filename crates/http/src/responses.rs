@@ -46,6 +46,8 @@ impl Sent {
             Method::SubmitBatch(it) => sent.commands.extend(it.submissions.iter().map(command)),
             Method::CountResidents(it) => sent.unit.clone_from(&it.unit),
             Method::CollectCardImages(it) => sent.dry_run = it.dry_run,
+            Method::FileApplication(it) => sent.dry_run = it.dry_run,
+            Method::DecideApplication(it) => sent.dry_run = it.dry_run,
             _ => {}
         }
         sent
@@ -357,6 +359,7 @@ fn position(position: v1::ImagePosition) -> String {
 }
 
 // Declared after `shapes!`, which they use.
+pub(crate) mod applications;
 pub(crate) mod confirmation;
 pub(crate) mod documents;
 pub(crate) mod drafts;

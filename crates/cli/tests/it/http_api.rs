@@ -1,10 +1,11 @@
 //! The HTTP API of a provincial node, and its guide's examples for curl and Python.
 
 use banyan_drill::cluster::LocalCluster;
+use banyan_drill::receiver::Receiver;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, cluster};
+use crate::desk::{Desk, cluster, cluster_with};
 use crate::http::{client, send, with_json};
 
 const GUIDE: &str = include_str!("../../../../docs/integrate/http-api.md");
@@ -47,7 +48,7 @@ fn answer(request: RequestBuilder) -> (u16, Value) {
     (status, body.parse().unwrap())
 }
 
-fn key() -> String {
+pub(crate) fn key() -> String {
     uuid::Uuid::from_bytes(*banyan_client::new_key().as_bytes()).to_string()
 }
 
@@ -107,7 +108,16 @@ async fn interop_the_examples_of_the_guide_work() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs OpenAPI Generator"]
 async fn interop_a_generated_python_client_calls_the_api() {
-    let (cluster, desk) = cluster().await;
+    // This only reserves a port, on which the portal's script then listens.
+    let receiver = Receiver::start().await.unwrap();
+    let (cluster, desk) = cluster_with(|it| {
+        let webhooks = receiver.config(&it.layout().pki()).unwrap();
+        for voter in it.topology().voters() {
+            let path = it.layout().node_config(voter.name());
+            std::fs::write(&path, std::fs::read_to_string(&path).unwrap() + &webhooks).unwrap();
+        }
+    })
+    .await;
     let (_, central, pin) = populate(&cluster, &desk);
     for line in [
         "purpose add bank --title Bank --legal-basis Law --released name,birth_date,death_date \
@@ -115,19 +125,32 @@ async fn interop_a_generated_python_client_calls_the_api() {
          --listing-days 365",
         "org add bank --title Bank --purposes bank",
         "org officer add agency@central --org bank --role agency",
+        "purpose add portal --example portal",
+        "org add dvc --title DVC --purposes portal",
+        "org officer add portal --org dvc --role agency",
     ] {
         crate::qcvn::centre(&desk, line);
     }
     let (_, _, document) = send(central.request(CENTRE, Method::GET, "/openapi.json"));
     std::fs::write(desk.folder.join("openapi.json"), document).unwrap();
     let tools = crate::qcvn::python().replace("zeep/bin/python", "openapi-generator/bin");
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../http/tests/generated.py");
+    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../http/tests");
     let url = central.url.trim_end_matches("/api/v1");
     desk.types(&format!(
         "{tools}/openapi-generator-cli generate -i openapi.json -g python --package-name banyan \
-         -o client >generator.log && PYTHONPATH=client {tools}/python {script} {url} cluster/pki {pin}"
+         -o client >generator.log && banyan pki issue portal --role agency --dir cluster/pki \
+         && banyan card sample-images scans"
     ))
     .ends_with(0);
+    let python = format!("PYTHONPATH=client {tools}/python {scripts}");
+    let hook = receiver.url("portal");
+    drop(receiver);
+    desk.types(&format!(
+        "{python}/portal.py {url} cluster/pki {hook} scans/portrait.jpg"
+    ))
+    .ends_with(0);
+    desk.types(&format!("{python}/generated.py {url} cluster/pki {pin}"))
+        .ends_with(0);
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
