@@ -5,6 +5,7 @@
 //! of each JSON output.
 
 mod access;
+mod applications;
 mod cards;
 mod civil;
 mod cluster;
@@ -113,6 +114,9 @@ enum Noun {
     /// What agencies may read and why
     #[command(subcommand)]
     Purpose(directory::purpose::Command),
+    /// Online applications
+    #[command(subcommand)]
+    Application(applications::Command),
     /// Citizens' correction requests
     #[command(subcommand)]
     Correction(correction::Command),
@@ -291,6 +295,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Customer(command) => Box::pin(customer::run(global, command)).await,
         Noun::Subscription(command) => Box::pin(subscription::run(global, command)).await,
         Noun::Attachment(command) => Box::pin(attachment::run(global, command)).await,
+        Noun::Application(command) => Box::pin(applications::run(global, command)).await,
         Noun::Correction(command) => Box::pin(correction::run(global, command)).await,
         Noun::Document(command) => documents::run(global, command).await,
         Noun::Outbox(command) => Box::pin(outbox::run(global, command)).await,
@@ -446,6 +451,11 @@ mod tests {
             "stay notify",
             "stay amend",
             "stay withdraw",
+            "application approve",
+            "application ask",
+            "application refuse",
+            "application invite",
+            "application consent",
             "outbox retry",
             "outbox withdraw",
             "outbox import",

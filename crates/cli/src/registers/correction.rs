@@ -16,7 +16,7 @@ use crate::shell::write::Filing;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Ask the person's office to correct the record
+    /// Ask the person's office to correct the record; up to 5 requests can be open
     Request(Message),
     /// List the open requests in your area, or one person's requests
     List {

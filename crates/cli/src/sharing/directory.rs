@@ -329,6 +329,11 @@ pub(crate) fn describe(entry: &DirectoryEntry) -> String {
                 "data at most: ",
                 &format!("{} s old", terms.max_staleness_seconds),
             ),
+            (
+                terms.files_applications,
+                "allows: ",
+                "applications for citizens",
+            ),
             (terms.by_cmnd, "allows: ", "look-up by CMND"),
             (terms.fold_names, "allows: ", "names without diacritics"),
             (terms.customers_only, "events of: ", "listed customers only"),

@@ -4,6 +4,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banyan_wire::json::applications::{procedure, state};
 use banyan_wire::json::{date, feed::FeedEvent, full_name, word};
 use banyan_wire::v1::{self, consistency::Level};
 use clap::{Args, Subcommand};
@@ -128,6 +129,14 @@ fn print(global: &Global, event: v1::FeedEvent) -> io::Result<()> {
             false => format!("{label} {value}"),
         };
         let day = |it: Option<v1::Date>| it.as_ref().map(date).unwrap_or_default();
+        let application = event.application.map(|it| {
+            format!(
+                "{} {} {}",
+                it.id,
+                procedure(it.procedure()),
+                state(it.state())
+            )
+        });
         let parts = [
             event.cursor,
             moment::local(event.time_ms),
@@ -135,6 +144,7 @@ fn print(global: &Global, event: v1::FeedEvent) -> io::Result<()> {
             event.pin,
             name,
             status,
+            application.unwrap_or_default(),
             labelled("since", day(event.effective_date)),
             labelled("was", event.previous_pin),
             labelled("merged into", event.merged_into),

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use banyan_client::CallError;
+use banyan_domain::applications::ApplicationRule;
 use banyan_wire::errors::{Code, Kind};
 use banyan_wire::v1;
 use schemars::JsonSchema;
@@ -173,10 +174,12 @@ impl Failure {
     /// A node refused a call.
     pub(crate) fn refused(detail: &v1::ErrorDetail) -> Self {
         let kind = detail.known_code().map(Code::kind);
+        let no_application = v1::Cause::of("application", &ApplicationRule::Unknown);
         let exit = match kind {
             _ if detail.outcome_unknown => Exit::OutcomeUnknown,
             _ if detail.known_code() == Some(Code::EncryptionKey) => Exit::EncryptionKey,
             _ if detail.known_code() == Some(Code::OutboxItemNotFound) => Exit::NotFound,
+            _ if detail.causes.contains(&no_application) => Exit::NotFound,
             _ if detail.known_code() == Some(Code::OutboxFull) => Exit::Unavailable,
             Some(Kind::Request) => Exit::Usage,
             Some(Kind::Denied) => Exit::Denied,

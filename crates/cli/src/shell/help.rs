@@ -8,8 +8,8 @@ use clap::Command;
 const GROUPS: &[(&str, &str)] = &[
     (
         "For civil registrars",
-        "person birth death marriage parentage adoption guardianship correction document \
-         attachment outbox",
+        "person birth death marriage parentage adoption guardianship application correction \
+         document attachment outbox",
     ),
     (
         "For residence officers",

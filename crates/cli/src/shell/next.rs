@@ -16,6 +16,7 @@ const AS_BEFORE: &str = "...";
 const OF_PERSONS: &[&str] = &[
     "org",
     "purpose",
+    "application",
     "correction",
     "whoami",
     "card",
@@ -67,6 +68,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::NotComparable => "banyan explain BNY-0355",
         Code::CorrectionPending | Code::CorrectionNotOpen => "banyan correction list",
         Code::AttachmentRefused => "banyan attachment list --help",
+        Code::ApplicationRefused => "banyan application list",
         Code::MoveRefused => "banyan move list",
         Code::NotQueueable => "banyan explain BNY-0123",
         Code::OutboxFull | Code::OutboxItemState | Code::OutboxItemHeld => "banyan outbox list",

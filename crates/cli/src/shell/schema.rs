@@ -22,7 +22,7 @@ use crate::shell::exit::Exit;
 use crate::shell::failure::{Envelope, Failure};
 use crate::shell::global::Global;
 use crate::statistics::quality;
-use crate::{cards, console, documents, outbox, units};
+use crate::{applications, cards, console, documents, outbox, units};
 
 /// Commands, and the shapes that they may print.
 struct Row {
@@ -57,7 +57,8 @@ const ROWS: &[Row] = rows! {
      biometric clear|confirm|resolve|require|suspend, pin allot|reestablish, officer, \
      duplicate report|merge|dismiss|part, org add|update|suspend|resume, \
      org officer add|update|approve|suspend|resume, purpose add|update|suspend|resume, \
-     correction request|uphold|decline, attachment withdraw, document bar|lift-bar, \
+     application approve, correction request|uphold|decline, \
+     attachment withdraw, document bar|lift-bar, \
      unit merge|split|rename|move|country|reform|withdraw" => json::Accepted;
     "birth register, death register, stay notify, absence declare"
         => json::Accepted, outbox::queue::Shape;
@@ -87,6 +88,11 @@ const ROWS: &[Row] = rows! {
     "pin campaign" => pin::campaign::Shape;
     "duplicate scan" => duplicate::results::Results<'_>;
     "org list, org officer list, purpose list" => json::directory::DirectoryPage;
+    "application list" => json::applications::ApplicationPage;
+    "application show" => json::applications::OneApplication;
+    "application ask|refuse|invite|consent" => json::applications::ChangedApplication;
+    "application download" => applications::Downloaded;
+    "application report" => json::applications::ApplicationReport;
     "correction list" => json::directory::CorrectionPage;
     "attachment add" => attachment::Attached<'_>, json::Accepted;
     "attachment list" => json::attachments::Attachments;

@@ -146,9 +146,15 @@ fn concerns(argument: &str, field: &str) -> bool {
 pub(crate) fn explain(error: CallError, key: &IdempotencyKey) -> Failure {
     let unknown = error.outcome_is_unknown();
     let failure = Failure::from(error);
-    if !unknown {
-        return failure;
+    if unknown {
+        to_settle(failure, key)
+    } else {
+        failure
     }
+}
+
+/// Adds the command that finds out whether a write took effect.
+pub(crate) fn to_settle(failure: Failure, key: &IdempotencyKey) -> Failure {
     failure
         .with_advice("The write may or may not have taken effect. Repeat the command with the --key below to find out; it is never applied twice.")
         .with_next(format!("banyan COMMAND --key {} ...   # the rest as before", uuid_of(key)))

@@ -3,6 +3,7 @@
 
 mod access_log;
 mod agencies;
+mod applications;
 mod backup;
 mod births;
 mod cards;

@@ -1,5 +1,6 @@
 //! `banyan purpose`: why agencies may query persons, and what they get.
 
+use banyan_domain::EventKind;
 use banyan_wire::v1::{self, DirectoryEntry, DirectoryKind};
 use clap::{Args, Subcommand, ValueEnum};
 
@@ -83,6 +84,9 @@ pub(crate) struct Purpose {
     /// Only true: citizens can always end their own listing
     #[arg(long, value_name = "BOOL", value_parser = ["true"])]
     citizens_may_end: Option<String>,
+    /// Whether a trusted portal can apply and agree for citizens whom it has signed in [initially: false]
+    #[arg(long, value_name = "BOOL")]
+    files_applications: Option<bool>,
     #[command(flatten)]
     target: Target,
 }
@@ -93,6 +97,7 @@ enum Example {
     Justice,
     OneStop,
     Police,
+    Portal,
 }
 
 fn template(title: &str, legal_basis: &str, released: &str, verified: &str) -> v1::Purpose {
@@ -130,6 +135,21 @@ impl Example {
                 "name birth_date sex permanent_residence temporary_residence",
                 "marital_status life_status cmnd",
             ),
+            Self::Portal => v1::Purpose {
+                daily_limit: 1_000_000,
+                feed: Some(v1::FeedGrant {
+                    kinds: vec![EventKind::ApplicationChanged.label().into()],
+                    area: "all".into(),
+                    daily_limit: 1_000_000,
+                }),
+                // What a form needs, so that the portal does not ask for it.
+                ..template(
+                    "Cổng Dịch vụ công quốc gia",
+                    "Nghị định 61/2018/NĐ-CP",
+                    "name birth_date sex permanent_residence temporary_residence",
+                    "",
+                )
+            },
             Self::Police => v1::Purpose {
                 identity_required: false,
                 daily_limit: 1_000,
@@ -161,6 +181,11 @@ impl Purpose {
         set(&mut terms.fold_names, self.fold_names.as_ref());
         set(&mut terms.customers_only, self.customers_only.as_ref());
         set(&mut terms.listing_days, self.listing_days.as_ref());
+        let is_portal = self.example.map(|it| matches!(it, Example::Portal));
+        set(
+            &mut terms.files_applications,
+            self.files_applications.or(is_portal).as_ref(),
+        );
         terms.citizens_may_end |= self.citizens_may_end.is_some();
         // A cluster that is not upgraded yet takes no terms.
         entry.terms = (entry.terms.is_some() || terms != v1::Terms::default()).then_some(terms);
