@@ -1,5 +1,6 @@
 //! The whole demonstration: keys, nodes, a population, births, local reads, the loss of the central site, the comparison.
 
+mod applications;
 mod births;
 mod cards;
 mod cut_off;
@@ -19,6 +20,7 @@ use serde::Serialize;
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 
+use applications::Applicants;
 use births::{Born, read_back, register_births};
 use cards::Campaign;
 
@@ -133,6 +135,8 @@ pub enum DemoError {
     Cards(#[source] anyhow::Error),
     #[error("the reform of units or an event in an imported family failed")]
     Families(#[source] anyhow::Error),
+    #[error("an online application failed")]
+    Applications(#[source] anyhow::Error),
 }
 
 /// Runs it all, writes the report, and stops the cluster unless it is kept.
@@ -186,6 +190,8 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     let queuing = cut_off::queue_births(&mut cluster, &places, options.seed ^ 0xC07, observer);
     let outbox = Box::pin(queuing).await?;
 
+    let preparing = Box::pin(Applicants::prepare(&cluster, &places, &imported.sample));
+    let mut applicants = preparing.await.map_err(DemoError::Applications)?;
     observer.phase(&format!("losing the site {} under load", places.central));
     let day = days_ago(2)?;
     let losing = Scenario::SiteDown {
@@ -210,8 +216,11 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     );
     let drill = Box::pin(rehearsal::run(&mut cluster, plan, &rehearsing, observer))
         .inspect(|_| over.cancel());
-    let (drill, issued) = tokio::join!(drill, issuing);
+    let (drill, issued, applied) = tokio::join!(drill, issuing, Box::pin(applicants.run(&over)));
     let drill = drill?;
+    applied.map_err(DemoError::Applications)?;
+    let checking = Box::pin(applicants.check(&places.provincial_node));
+    let applications = checking.await.map_err(DemoError::Applications)?;
     issued.transpose().map_err(DemoError::Cards)?;
     let holder = campaign.as_ref().and_then(Campaign::first_holder);
     let holder = holder.or(imported.sample.first().map(|pin| &pin.0));
@@ -229,6 +238,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
             .filter(|cards| cards.lost + cards.doubled > 0)
             .map(|cards| format!("cards: {}", cards.line())),
     );
+    broken.extend(applications.broken());
     let report = Report {
         imported: imported.progress.imported,
         rejected: imported.progress.rejected,
@@ -256,6 +266,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
         broken,
         families,
         outbox,
+        applications,
     };
     write_report(&options.report, &report)?;
     if !options.keep {

@@ -39,6 +39,32 @@ pub struct Report {
     pub broken: Vec<String>,
     pub families: Families,
     pub outbox: QueuedBirths,
+    pub applications: Applications,
+}
+
+/// Online applications that were approved through the loss of the central site.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Applications {
+    pub approved: u64,
+    /// Acknowledged before the site was back.
+    pub approved_while_down: u64,
+    /// Acknowledged, but not approved or not registered afterwards.
+    pub lost: u64,
+    /// Filed or registered more than once.
+    pub doubled: u64,
+}
+
+impl Applications {
+    fn line(self) -> String {
+        format!(
+            "{} ({} during the outage), {} lost, {} doubled",
+            self.approved, self.approved_while_down, self.lost, self.doubled
+        )
+    }
+
+    pub(crate) fn broken(self) -> Option<String> {
+        (self.lost + self.doubled > 0).then(|| format!("applications: {}", self.line()))
+    }
 }
 
 /// Events recorded in families that only imported forms had linked.
@@ -351,6 +377,7 @@ impl Report {
         ];
         rows.extend(self.drill.lines());
         rows.extend(self.cards.map(|cards| row("ID cards issued", cards.line())));
+        rows.push(row("applications approved", self.applications.line()));
         let equal = if self.state_digest_equal {
             "equal"
         } else {
@@ -471,6 +498,7 @@ mod tests {
             broken: Vec::new(),
             families: Families::default(),
             outbox: QueuedBirths::default(),
+            applications: Applications::default(),
         }
     }
 
@@ -482,6 +510,7 @@ mod tests {
             "/rejected",
             "/families/deaths",
             "/outbox/queued",
+            "/applications/approved",
             "/import_per_second",
             "/births/acknowledged",
             "/births/distinct_pins",
