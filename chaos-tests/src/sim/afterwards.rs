@@ -13,7 +13,7 @@ use banyan_storage::{Invariant as Stored, Violation};
 use openraft_rt::AsyncRuntime as _;
 
 use super::{
-    clients::Acknowledged,
+    clients::{Acknowledged, applications},
     disk::Image,
     invariants::Invariant,
     nation::Nation,
@@ -191,6 +191,10 @@ fn check_kept(
             );
             observer.violated(Invariant::AcknowledgedIsKept, what);
         }
+        if !applications::is_kept(&view, envelope, outcome)? {
+            let what = format!("no application has the step at {}", outcome.position);
+            observer.violated(Invariant::AcknowledgedIsKept, what);
+        }
         let accepted = match &outcome.result {
             Ok(Accepted::Version(made)) => made,
             Ok(Accepted::Stay(made)) => {
@@ -280,8 +284,13 @@ fn check_kept(
                 }
                 continue;
             }
-            // The client checks that an approval is not used twice.
-            Ok(Accepted::Recorded(..)) if matches!(envelope.command, Command::Approval(_)) => {
+            // Applications are checked above, and the client uses a search approval twice.
+            Ok(Accepted::Recorded(..))
+                if matches!(
+                    envelope.command,
+                    Command::Approval(_) | Command::Application(_)
+                ) =>
+            {
                 continue;
             }
             Ok(Accepted::Recorded(person, number)) => {
@@ -478,6 +487,7 @@ fn altered(version: &PersonVersion, envelope: &Envelope) -> Option<&'static str>
         Command::Card(_)
         | Command::SaveDraft(_)
         | Command::Attachment(_)
+        | Command::Application(_)
         | Command::Approval(_)
         | Command::ReservePin(_)
         | Command::ConfigureCards(_)
@@ -500,6 +510,9 @@ fn is_registered(version: &PersonVersion) -> bool {
 
 /// Holds the state against itself, as `banyan verify` does at a node.
 fn check_itself(observer: &Observer, image: &Image) -> Result<(), ViewFault> {
+    for what in applications::breaches(&image.view())? {
+        observer.violated(Invariant::ApprovalRegistersOnce, what);
+    }
     let examined = image.view().examine(1, |_| true)?;
     for Violation {
         promise,

@@ -25,6 +25,7 @@ use super::{
     runtime::{JoinHandle, Simulated, now, outside},
 };
 
+pub(super) mod applications;
 mod approvals;
 mod attachments;
 mod book;
@@ -63,6 +64,11 @@ pub fn start(nation: &Nation, seed: u64, until: Duration, known: &Book) -> Vec<J
     (0..nation.plan().clients)
         .map(|index| {
             let client = Client::new(nation.clone(), seed, index as u64, known.clone());
+            // It replaces a client in runs that are upgraded early, so that they take no longer.
+            if index == 0 && seed % 8 == 6 {
+                let rival = Client::new(nation.clone(), seed, applications::RIVAL, known.clone());
+                return outside(client.run_applications(rival, until));
+            }
             outside(client.run(until))
         })
         .chain(cards)
@@ -277,9 +283,12 @@ impl Client {
                 | CommandName::AnnulDeath
                 | CommandName::ReestablishPin
         );
+        let decides =
+            decides || head.approval.is_some() && self.id == CLIENT_FROM + applications::RIVAL;
         let principal = if decides { "centre-2" } else { "centre-1" };
         let (principal, role) = approvals::officer(parsed.name())
             .or_else(|| moves::officer(parsed.name()))
+            .or_else(|| applications::portal(parsed.name()))
             .unwrap_or((principal, Role::Centre));
         let clock_error = self.rng.random_range(-2_000..2_000);
         let made = banyan_domain::Timestamp(true_time(now()).get() + clock_error);

@@ -102,6 +102,12 @@ pub enum Invariant {
         props(source = "ADR 0073")
     )]
     QueuedHasOneOutcome,
+    /// An application has one approval and its registration in the same log entry, or neither.
+    #[strum(
+        serialize = "an approval registers exactly once",
+        props(source = "docs/guides/applications.md#deciding")
+    )]
+    ApprovalRegistersOnce,
     /// A person's versions are numbered without gaps, and so are events.
     #[strum(serialize = "history is gapless", props(source = "ADR 0032"))]
     HistoryGapless,

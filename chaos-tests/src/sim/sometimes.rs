@@ -93,4 +93,9 @@ pub const STATES: &[&str] = &[
     "two provinces became one",
     "two records became one",
     "two records were parted again",
+    "one of two officers approved",
+    "an approval came before a withdrawal or refusal",
+    "a withdrawal or refusal came before an approval",
+    "a refused residence stopped a birth",
+    "a retried approval got its first outcome",
 ];

@@ -134,7 +134,7 @@ impl Client {
         }
     }
 
-    fn has(&self, feature: Feature) -> bool {
+    pub(super) fn has(&self, feature: Feature) -> bool {
         self.nation.living().into_iter().any(|node| {
             let features = node.machine.state().view().features().unwrap_or_default();
             feature.is_on(features)
@@ -340,7 +340,7 @@ impl Client {
     }
 }
 
-fn related(person: &Known) -> v1::RelatedPerson {
+pub(super) fn related(person: &Known) -> v1::RelatedPerson {
     v1::RelatedPerson {
         name: person.data.name.clone(),
         pin: person.pin.clone(),

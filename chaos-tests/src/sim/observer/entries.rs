@@ -85,7 +85,10 @@ impl Inner {
             if outcome.replayed {
                 *self
                     .sometimes
-                    .entry("a retry got its first outcome")
+                    .entry(match envelope.head.approval {
+                        Some(_) => "a retried approval got its first outcome",
+                        None => "a retry got its first outcome",
+                    })
                     .or_default() += 1;
             }
             // A reform is its own effect, and nobody's.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use banyan_domain::applications::ApplicationId;
 use banyan_domain::{
     Actor, ApplyContext, AreaCode, BirthDate, CalendarDate, Command, CommandFamily, CommandHead,
     CommandName, Contact, CountryCode, Death, DeathKind, DocumentKind, DocumentNumber, Envelope,
@@ -145,6 +146,9 @@ pub(crate) const fn usual(command: CommandName) -> (LegalBasis, DocumentKind) {
         CommandName::RegisterPerson
         | CommandName::SaveDraft
         | CommandName::ReservePin
+        | CommandName::FileApplication
+        | CommandName::AnswerApplication
+        | CommandName::DecideApplication
         | CommandName::AttachScan => (LegalBasis::Collection, DocumentKind::CollectionForm),
         CommandName::RegisterBirth => (
             LegalBasis::BirthRegistration,
@@ -210,6 +214,7 @@ pub(crate) fn envelope(number: u64, salt: u64, command: Command) -> Envelope {
         fingerprint: Fingerprint(*key(number).as_bytes()),
         salt,
         head: CommandHead {
+            approval: None,
             office: Office::new("040-TP").unwrap(),
             legal_basis,
             document,
@@ -223,6 +228,13 @@ pub(crate) fn key(number: u64) -> IdempotencyKey {
     let mut bytes = [0; 10];
     bytes[3..].copy_from_slice(&number.to_be_bytes()[1..]);
     IdempotencyKey::new(NOON, bytes)
+}
+
+/// The tracking number that a number stands for.
+pub(crate) fn application_id(number: u64) -> ApplicationId {
+    let mut bytes = [0; 10];
+    bytes[2..].copy_from_slice(&number.to_be_bytes());
+    ApplicationId::from_bytes(bytes)
 }
 
 pub(crate) fn registration(number: u64, salt: u64, data: PersonData) -> Envelope {

@@ -13,6 +13,7 @@ mod family;
 mod feeds;
 pub(crate) mod lists;
 mod numbers;
+mod online;
 mod papers;
 mod past;
 mod register;
@@ -71,6 +72,9 @@ const NOT_EVENTS: &[CommandName] = {
         AttachScan,
         WithdrawScan,
         CorrectDocument,
+        FileApplication,
+        AnswerApplication,
+        DecideApplication,
     ]
 };
 
@@ -88,6 +92,8 @@ enum Rules {
     AmendedAtLevel4,
     /// Like `Amended`, with many temporary residences.
     Tenants,
+    /// Like `Amended` or `Tenants`, and citizens apply online for most events that allow it.
+    Online,
 }
 
 impl Rules {
@@ -148,6 +154,8 @@ struct History {
     is_replay: bool,
     checks_from: usize,
     amends: bool,
+    /// What was approved so far, if citizens apply online.
+    online: Option<online::Approved>,
 }
 
 impl History {
@@ -165,6 +173,7 @@ impl History {
             is_replay: true,
             checks_from,
             amends: rules >= Rules::Amended,
+            online: (rules == Rules::Online).then(Default::default),
             ..Self::default()
         };
         if rules == Rules::Level3 || rules.upgrades() {
@@ -179,7 +188,7 @@ impl History {
 
     fn random(rules: Rules, seed: u64) -> Self {
         let mut events = Events::new(seed);
-        events.has_tenants = rules == Rules::Tenants;
+        events.has_tenants = rules == Rules::Tenants || rules == Rules::Online && seed % 2 == 1;
         let mut history = Self::replay(rules, events.import());
         history.is_replay = false;
         for step in 0..STEPS {
@@ -262,15 +271,21 @@ impl History {
     }
 
     fn send(&mut self, block: &str) -> Result<(), Rejection> {
-        self.blocks.push(block.to_owned());
+        let approval = self.apply_online(block);
+        self.blocks
+            .push(approval.clone().unwrap_or_else(|| block.to_owned()));
         let fields = fields(block);
-        let mut amends = None;
+        let (mut amends, mut residence) = (None, None);
         let is_kept = self.amends && self.applied.len().is_multiple_of(4);
         let earlier = is_kept.then(|| self.registry.clone());
         let command = if [LEVEL_3, LEVEL_4, UPGRADE].contains(&block) {
             self.verdict.applies = block != LEVEL_3;
             self.registry.tell(&fields);
             None
+        } else if let Some(approval) = approval {
+            let (command, join) = self.approve(&approval, block)?;
+            residence = join;
+            Some(command)
         } else {
             let (time, envelope) = self.registry.next(&Given(&fields));
             amends = self.amended(&Given(&fields), &envelope.command);
@@ -280,12 +295,18 @@ impl History {
                 .inspect_err(|it| self.check_advice(it, block))?;
             Some(envelope.command)
         };
-        self.applied.push(Applied {
-            index: self.registry.index(),
-            block: block.to_owned(),
-            amends,
-            before: earlier,
-        });
+        // Twins enter everything at the counter.
+        let index = self.registry.index();
+        let entries = [(Some(block.to_owned()), earlier), (residence, None)];
+        self.applied
+            .extend(entries.into_iter().filter_map(|(block, before)| {
+                Some(Applied {
+                    index,
+                    block: block?,
+                    amends,
+                    before,
+                })
+            }));
         let is_reversal = command.as_ref().is_some_and(reversals::takes_back);
         let (view, verdict) = (&self.registry.view, &mut self.verdict);
         let (town, arrivals) = (self.town.refreshed(view), self.counts.arrivals());
@@ -434,6 +455,11 @@ fn random_histories_break_no_law() {
 #[test]
 fn random_histories_of_tenants_break_no_law() {
     assert_lawful(setting("LIVES", 50_u64).div_ceil(5), |_| Rules::Tenants);
+}
+
+#[test]
+fn random_histories_with_applications_break_no_law() {
+    assert_lawful(setting("LIVES", 50_u64).div_ceil(5), |_| Rules::Online);
 }
 
 /// Prints a shrunk history for each law that is broken.

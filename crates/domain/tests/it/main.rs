@@ -3,6 +3,7 @@
 
 mod allotment;
 mod any_reforms;
+mod applications;
 mod approvals;
 mod areas;
 mod attachments;

@@ -156,8 +156,8 @@ fn every_command_is_allowed_for_its_roles_only() {
             RegisterHousehold | JoinHousehold | RegisterStay =>
                 (Resource::Residence { person: version, place: &here, with_parent: false, day }, offices),
             NotifyStay | AmendStay | WithdrawStay => (Resource::ShortStay { place: &here, guest: None, day }, offices),
-            RequestMove | ConfirmMove | RefuseMove | WithdrawMove => (Resource::Address(&here), offices),
-            ApproveSearch | UseApproval => (Resource::Units, [ROLE; 4]),
+            RequestMove | ConfirmMove | RefuseMove | WithdrawMove | DecideApplication => (Resource::Address(&here), offices),
+            ApproveSearch | UseApproval | FileApplication | AnswerApplication => (Resource::Units, [ROLE; 4]),
             ReestablishPin | NameOfficer | VoidRecord => (record, centre_only),
             MergeRecords | DismissDuplicate | PartRecords => (couple, centre_only),
             ApplyForCard | CaptureCard | CheckCard | ReturnCard | WithdrawCard | SpoilCard | DeliverCard
@@ -178,7 +178,9 @@ fn every_command_is_allowed_for_its_roles_only() {
             let own = role == Role::Citizen && matches!(command, ReportCardLost | RequestCorrection);
             let resources = [Resource::UnreadRecord, Resource::Own(version.person), Resource::Own(banyan_domain::PersonId(2)), resource];
             let searches = role == Role::Agency && matches!(command, ApproveSearch | UseApproval);
-            assert_eq!(resources.map(may), [own, own, false, searches], "{command}");
+            let applies = matches!(role, Role::Citizen | Role::Agency) && matches!(command, FileApplication | AnswerApplication);
+            let applies_alone = applies && role == Role::Citizen;
+            assert_eq!(resources.map(may), [own, own || applies_alone, false, searches || applies], "{command}");
         }
         assert_eq!(command.metadata().submitters == Submitters::Centre, expected == centre_only, "{command}");
     }

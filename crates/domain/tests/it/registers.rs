@@ -167,6 +167,23 @@ const ROWS: &[Row] = &[
         undo_at_level_3: "NotEnabled",
         restore: "",
     },
+    Row {
+        register: "applications",
+        enter: "FileApplication; by: #1; for: DeclareAbsence; place: 01/001/00004; \
+                from: 2026-11-22; until: 2026-12-22; scans: 1",
+        restrict: "AnswerApplication; by: #1; step: WITHDRAW",
+        entered: "",
+        merge: "",
+        parting: "",
+        while_merged: "1:EventsToAssign",
+        death: "",
+        revival: "",
+        void: "",
+        reinstatement: "",
+        undo: "Touched",
+        undo_at_level_3: "NotEnabled",
+        restore: "closed",
+    },
 ];
 
 fn result(level: FeatureLevel, steps: &[&str]) -> String {

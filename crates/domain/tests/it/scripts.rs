@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use crate::story::Registry;
 
-const FAMILIES: [&str; 18] = [
+const FAMILIES: [&str; 19] = [
     "adoption",
+    "application",
     "authority",
     "birth",
     "correction",
@@ -115,6 +116,11 @@ fn stories_of(family: &str) {
 #[test]
 fn stories_of_adoption() {
     stories_of("adoption");
+}
+
+#[test]
+fn stories_of_application() {
+    stories_of("application");
 }
 
 #[test]

@@ -33,6 +33,11 @@
 //! born-at: PLACE  called: NAME  reached-at: NUMBER and ADDRESS      items of the law of 2023
 //! expects: VERSION  reason: WORDS            of a correction, or of whoever takes a death back
 //! event: VERSION | COMMAND [N]               the latest such event, or the Nth before it
+//! for: COMMAND  procedure: LABEL  ward: PLACE     what an application is for; the command has its usual words
+//! by: as `pin`  portal: ORGANISATION         the citizen who files or answers, and the portal that acts for them
+//! application: NUMBER  step: LABEL  party: INDEX     which one, 1 by default, and what is done with it
+//! scans: NUMBERS  host: as `pin`             the files of an application; the host of a stay, whose name is `called`
+//! approves: NUMBER  joins: PIN RELATION      the application that a command approves; a newborn's household
 //! acts-as: NAME                              under which somebody acts in the registry; no more without it
 //! since: yyyy-mm-dd  ended: CODES            a reform of units
 //! countries: FR=150                          with which digits numbers of those open who were registered there
@@ -44,6 +49,8 @@
 //! given: keys at the bound | keys below the bound         as if so many outcomes were stored
 //! ```
 
+#[path = "story/applications.rs"]
+mod applications;
 #[path = "story/cards.rs"]
 mod cards;
 #[path = "story/commands.rs"]
@@ -91,7 +98,7 @@ impl Default for Registry {
 impl Registry {
     /// Carries out one block and tells what came of it.
     pub(crate) fn tell(&mut self, fields: &[(&str, &str)]) -> String {
-        const WORDS: [&str; 61] = [
+        const WORDS: [&str; 73] = [
             "event",
             "command",
             "as",
@@ -153,6 +160,18 @@ impl Registry {
             "take",
             "keep",
             "foreigner",
+            "for",
+            "procedure",
+            "ward",
+            "by",
+            "portal",
+            "application",
+            "step",
+            "party",
+            "scans",
+            "host",
+            "approves",
+            "joins",
         ];
         if let Some((key, _)) = fields.iter().find(|(key, _)| !WORDS.contains(key)) {
             panic!("a story has no word `{key}`");
@@ -319,13 +338,14 @@ impl Registry {
             None => key(&format!("b{}", self.blocks), time),
         };
         Envelope {
-            actor: given
-                .get("as")
-                .map_or_else(|| usual_actor(command.name()), who),
+            actor: (given.get("as").map(who))
+                .or_else(|| self.citizen(given))
+                .unwrap_or_else(|| usual_actor(command.name())),
             key,
             fingerprint: given.fingerprint(),
             salt: given.get("salt").map_or(7, |salt| salt.parse().unwrap()),
             head: CommandHead {
+                approval: self.approval(given),
                 office: Office::new(given.get("office").unwrap_or("040-TP")).unwrap(),
                 legal_basis: basis.unwrap_or(usual_basis),
                 document,
@@ -334,7 +354,7 @@ impl Registry {
         }
     }
 
-    fn command(&self, given: &Given<'_>) -> Command {
+    pub(crate) fn command(&self, given: &Given<'_>) -> Command {
         let name = labelled(
             CommandName::ALL,
             CommandName::label,
@@ -348,6 +368,9 @@ impl Registry {
             &birth_place,
         );
         match name {
+            CommandName::FileApplication
+            | CommandName::AnswerApplication
+            | CommandName::DecideApplication => self.application(given),
             _ if given.get("foreigner").is_some() => self.with_foreigner(given, name),
             CommandName::RevertEvent => self.revert(given, RevertStep::Revert),
             CommandName::RequestRevert => self.revert(given, RevertStep::Request),

@@ -2,7 +2,9 @@
 
 use std::fmt::Write as _;
 
+use banyan_domain::applications::Application;
 use banyan_domain::cards::CardValue;
+use banyan_domain::sharing::directory::DirectoryValue;
 use banyan_domain::{
     Accepted, AuditRecord, CalendarDate, CountryCode, Decision, DistrictCode, EmailAddress, Event,
     HouseholdVersion, Link, MobileNumber, Mutation, Outcome, PersonVersion, Pin, Place,
@@ -91,6 +93,9 @@ pub(crate) fn told(mutations: &[Mutation]) -> Vec<String> {
                     reform.ended.len(),
                     countries.collect::<String>()
                 ));
+            }
+            Mutation::SetDirectory(_, Some(DirectoryValue::Application(application))) => {
+                lines.push(told_application(application));
             }
             Mutation::AppendEvent(event) => lines.push(told_event(event)),
             Mutation::AppendAudit(audit) => lines.push(told_audit(audit)),
@@ -221,6 +226,22 @@ fn told_record(version: &PersonVersion) -> Vec<String> {
     let flags = version.findings.iter().filter(|it| it.code.is_of_family());
     lines.extend(flags.map(|it| format!("flag: {} {}", it.code.label(), it.field)));
     lines
+}
+
+fn told_application(application: &Application) -> String {
+    let mut line = format!(
+        "application: {} version {}, {} at {}, {} until {}",
+        application.id,
+        application.version(),
+        application.filing.procedure.label(),
+        told_place(&application.filing.place),
+        application.state.label(),
+        application.until
+    );
+    for party in &application.parties {
+        write!(line, ", {} {}", party.role.label(), party.agreement.label()).unwrap();
+    }
+    line
 }
 
 fn told_stay(stay: &ShortStay) -> String {

@@ -306,6 +306,7 @@ impl Town {
             fingerprint: Fingerprint(self.rng.random()),
             salt: 7,
             head: CommandHead {
+                approval: None,
                 office: Office::new("G01").unwrap(),
                 legal_basis: metadata.legal_bases[0],
                 document,

@@ -14,6 +14,8 @@ use rand_chacha::ChaCha8Rng;
 
 #[path = "workload/actors.rs"]
 mod actors;
+#[path = "workload/applications.rs"]
+mod applications;
 #[path = "workload/corrections.rs"]
 mod corrections;
 #[path = "workload/links.rs"]
@@ -426,6 +428,7 @@ impl Workload {
             fingerprint: Fingerprint(self.rng.random()),
             salt: self.rng.random(),
             head: CommandHead {
+                approval: None,
                 office: Office::new("G01.001").unwrap(),
                 legal_basis,
                 document: SourceDocument {

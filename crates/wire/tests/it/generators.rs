@@ -1,5 +1,6 @@
 //! Random values of the domain's types, within their bounds. Boxed: their value trees are too large for a test's stack.
 
+pub(crate) mod applications;
 mod decisions;
 mod guests;
 mod records;
@@ -304,6 +305,7 @@ pub(crate) fn head() -> BoxedStrategy<CommandHead> {
         document(),
     )
         .prop_map(|(office, legal_basis, document)| CommandHead {
+            approval: None,
             office,
             legal_basis,
             document,
@@ -453,6 +455,10 @@ fn whose() -> BoxedStrategy<PersonRef> {
 }
 
 pub(crate) fn command() -> BoxedStrategy<Command> {
+    prop_oneof![11 => of_the_counter(), 1 => applications::step()].boxed()
+}
+
+fn of_the_counter() -> BoxedStrategy<Command> {
     let birth = (
         name(),
         date(),

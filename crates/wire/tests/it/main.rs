@@ -4,6 +4,7 @@
     reason = "a test that cannot make its input has failed"
 )]
 
+mod applications;
 mod bounded;
 mod cards;
 mod commands;

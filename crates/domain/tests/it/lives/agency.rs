@@ -55,8 +55,8 @@ impl<A: Clone> Agency<A> {
     pub(crate) fn draw(random: &mut Events) -> Self {
         use EventKind::{BirthRegistered, DeathRecorded, PersonRegistered};
         let odds = [1, 3, 8, 30][random.below(4)];
-        let mut kinds =
-            BTreeSet::from_iter(EventKind::grantable().filter(|_| random.below(odds) == 0));
+        let of_records = EventKind::grantable().filter(|it| it.makes_version());
+        let mut kinds = BTreeSet::from_iter(of_records.filter(|_| random.below(odds) == 0));
         kinds.insert([PersonRegistered, BirthRegistered, DeathRecorded][random.below(3)]);
         let fields = SharedField::ALL.iter().copied();
         let mut released = BTreeSet::from_iter(fields.filter(|_| random.below(3) == 0));
@@ -289,7 +289,7 @@ impl<A: Clone> Agency<A> {
         let mut events = view
             .events()
             .iter()
-            .filter(|it| records.contains(&it.person));
+            .filter(|it| it.kind != EventKind::ApplicationChanged && records.contains(&it.person));
         has_died && self.kinds.contains(&EventKind::DeathRecorded)
             || events.any(|it| match it.kind {
                 EventKind::KinChanged => self.may_hear_derived(view, *it),

@@ -135,7 +135,11 @@ impl Counts {
         verdict.subject("the country".into());
         verdict.law(
             "every version has a feed event",
-            view.events().len() == view.versions().count(),
+            view.events()
+                .iter()
+                .filter(|it| it.kind.makes_version())
+                .count()
+                == view.versions().count(),
         );
         let births = town.open().filter(|it| it.data.birth_date.year() == YEAR);
         verdict.law(

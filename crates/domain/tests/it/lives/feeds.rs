@@ -110,7 +110,8 @@ fn catch_up(
     }
     for event in view.events()[read..]
         .iter()
-        .filter(|it| subscriber.may_hear(it))
+        // As on a node, only their portal hears of applications.
+        .filter(|it| it.kind != EventKind::ApplicationChanged && subscriber.may_hear(it))
     {
         let step = Step::read(view, *event).unwrap();
         let notice = subscriber.hear(&step).unwrap();

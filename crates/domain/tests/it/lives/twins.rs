@@ -50,7 +50,8 @@ pub(super) fn without(applied: &[Applied], index: u64) -> Registry {
     let mut twin = applied[0].before.clone().unwrap_or_default();
     for entry in applied.iter().filter(|it| it.amends != Some(index)) {
         let mut block = entry.block.clone();
-        if entry.index == index {
+        // A birth is never amended, but the residence in the same log entry is.
+        if entry.index == index && !block.starts_with("command: RegisterBirth") {
             // A request and its confirmation are one event.
             block = block
                 .replace("command: VoidRecord", "command: WithdrawVoid")

@@ -10,14 +10,15 @@ use banyan_domain::{
 use super::Registry;
 use crate::words::{Given, date, day, labelled, moment, place, reason, to_head};
 
-/// The host of a stay is `called`.
-fn stay_host(given: &Given<'_>) -> Option<Host> {
-    let name = Text::new(given.get("called")?).unwrap();
-    Some(Host { name, pin: None })
-}
-
 impl Registry {
-    fn members(&self, given: &Given<'_>) -> Vec<NewMember> {
+    /// The host of a stay is `called`.
+    fn stay_host(&self, given: &Given<'_>) -> Option<Host> {
+        let name = Text::new(given.get("called")?).unwrap();
+        let pin = given.get("host").map(|words| self.numbered(words));
+        Some(Host { name, pin })
+    }
+
+    pub(super) fn members(&self, given: &Given<'_>) -> Vec<NewMember> {
         let members = given.get("members").unwrap_or_default();
         let members = members.split(", ").filter(|member| !member.is_empty());
         let member = |words: &str| {
@@ -43,7 +44,7 @@ impl Registry {
                 (_, Some(_)) => Destination::Temporary(to, date(given, "until")),
                 _ => Destination::NewHousehold(to),
             },
-            host: stay_host(given),
+            host: self.stay_host(given),
             date: day(given),
             consented: given.get("consent") != Some("no"),
         }))
@@ -75,7 +76,7 @@ impl Registry {
                     place: given.get("place").map(place).unwrap_or_default(),
                     from: date(given, "from"),
                     until: date(given, "until"),
-                    host: stay_host(given),
+                    host: self.stay_host(given),
                 }))
             }
             CommandName::EndStay | CommandName::EndAbsence => Command::EndStay(Box::new(EndStay {

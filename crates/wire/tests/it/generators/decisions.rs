@@ -1,5 +1,6 @@
 //! What was decided: refusals, stored outcomes, audit records.
 
+use banyan_domain::applications::ApplicationRule;
 use banyan_domain::law::policy::Denial;
 use banyan_domain::law::{Item, Rule};
 use banyan_domain::{
@@ -47,6 +48,7 @@ fn rejection() -> BoxedStrategy<Rejection> {
             Rejection::NotInHousehold,
             Rejection::NotResident,
         ]),
+        select(ApplicationRule::ALL).prop_map(Rejection::from),
         vec(select(Rule::ALL), 1..4).prop_map(|rules| Rejection::LinkRefused { rules }),
         vec(select(Rule::ALL), 1..4).prop_map(|rules| Rejection::ResidenceRefused { rules }),
         "[a-z_.]{0,30}".prop_map(|field| Rejection::CountryNumberTaken { field }),

@@ -15,7 +15,7 @@ use proptest::sample::select;
 
 use super::{date, guests, pin, place, text, version};
 
-fn to_head() -> BoxedStrategy<RelationToHead> {
+pub(super) fn to_head() -> BoxedStrategy<RelationToHead> {
     (select(&Relation::ALL[1..]), text())
         .prop_map(|(relation, words)| {
             let words = (relation == Relation::Other).then_some(words);
