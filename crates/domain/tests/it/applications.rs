@@ -7,8 +7,8 @@ mod steps;
 mod town;
 
 use banyan_domain::applications::ApplicationRule::{
-    Changed, HeadChanged, NoHousehold, NoStay, NoWard, NotEntitled, NotNow, OtherCommand,
-    OtherPersons, Unknown,
+    Changed, HeadChanged, NamedTwice, NoHousehold, NoStay, NoWard, NotEntitled, NotNow,
+    OtherCommand, OtherPersons, Unknown,
 };
 use banyan_domain::applications::ApplicationState::{
     Approved, AwaitingAgreement, Invited, Lapsed, Received, Refused, Submitted, Transferred,
@@ -191,6 +191,11 @@ fn filing_checks_the_applicant_and_what_they_typed() {
         (1, "EndStay; pin: #1", NoStay),
         (
             7,
+            "RegisterMarriage; pin: #7; with: #7; at: 40/412/16663",
+            NamedTwice,
+        ),
+        (
+            7,
             "RegisterHousehold; pin: #7; place: 40/412/16663; procedure: SPLIT",
             NoHousehold,
         ),
@@ -267,6 +272,49 @@ fn an_agreement_does_not_bind_a_new_head() {
 }
 
 #[test]
+fn a_parent_must_still_speak_for_the_child_at_the_approval() {
+    let absence = ABSENCE.replace("#1", "#4");
+    let mut town = Town::new();
+    town.file(2, &absence);
+    town.run("BarParent; pin: #4; with: #2");
+    town.refuses(&format!("{absence}; approves: 1"), NotEntitled);
+    town.run("LiftParentBar; pin: #4; with: #2");
+    town.run(&format!("{absence}; approves: 1"));
+}
+
+#[test]
+fn an_application_shows_that_its_registration_was_taken_back() {
+    let death = "RecordDeath; pin: #5; died: DECEASED 2026-11-20 at 01/001/00004";
+    let birth = BIRTH.split_once("; joins").unwrap().0;
+    for (command, undoing) in [
+        (ABSENCE, "RevertEvent; pin: #1; event: DeclareAbsence"),
+        (
+            death,
+            "AnnulDeath; pin: #5; basis: COURT_DECISION; document: COURT_DECISION 1",
+        ),
+        (birth, "RequestVoid; pin: #8\nVoidRecord; pin: #8"),
+    ] {
+        let mut town = Town::new();
+        town.file(1, command);
+        town.today = day("2026-11-23");
+        town.run(&format!("{command}; approves: 1"));
+        let approved = town.application(1);
+        assert_eq!(
+            approved.is_taken_back(&town.registry.view),
+            Ok(false),
+            "{command}"
+        );
+        town.today = day("2026-11-25");
+        town.run(undoing);
+        assert_eq!(
+            approved.is_taken_back(&town.registry.view),
+            Ok(true),
+            "{command}"
+        );
+    }
+}
+
+#[test]
 fn officers_do_not_decide_for_their_own_family() {
     let death = "RecordDeath; pin: #7; died: DECEASED 2026-11-20 at 40/412/16663";
     let mut town = Town::new();
@@ -284,19 +332,11 @@ fn officers_do_not_decide_for_their_own_family() {
 
 #[test]
 fn the_end_of_a_move_request_closes_its_application() {
-    for (step, state, note) in [
-        ("ConfirmMove; as: registrar 16663", Approved, None),
-        (
-            "RefuseMove; as: registrar 16663",
-            Refused,
-            Some("has not left"),
-        ),
-        (
-            "WithdrawMove; as: registrar 00004",
-            Refused,
-            Some("has not left"),
-        ),
-        ("RecordDeath; died: DECEASED 2026-11-22", Lapsed, None),
+    for (step, state) in [
+        ("ConfirmMove; as: registrar 16663", Approved),
+        ("RefuseMove; as: registrar 16663", Refused),
+        ("WithdrawMove; as: registrar 00004", Refused),
+        ("RecordDeath; died: DECEASED 2026-11-22", Lapsed),
     ] {
         let mut town = Town::new();
         town.file(1, MOVE);
@@ -305,11 +345,9 @@ fn the_end_of_a_move_request_closes_its_application() {
         town.refuses("AnswerApplication; by: #1; step: WITHDRAW", NotNow);
         town.refuses("AnswerApplication; by: #2; step: DECLINE", NotNow);
         town.run(&format!("{step}; pin: #2; number: 1; reason: has not left"));
+        // The reason is written for the other ward, not for the applicant.
         let last = town.application(1).history.pop().unwrap();
-        assert_eq!(
-            (town.state(), last.note.as_ref().map(|it| it.as_str())),
-            (state, note)
-        );
+        assert_eq!((town.state(), last.note), (state, None));
         let has_moved = town.registry.record(1).data.permanent_residence == place(CITY);
         assert_eq!(has_moved, state == Approved, "{step}");
     }

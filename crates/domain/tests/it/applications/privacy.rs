@@ -44,7 +44,7 @@ const FILINGS: [&str; 13] = [
     "RegisterBirth; registered-at: @; mother: Mai Thị Dung #2; father: Tạ Văn Tú $; joins: $ CHILD",
     "RecordDeath; pin: $; died: DECEASED 2026-11-20 at @",
     "RegisterMarriage; pin: #2; with: $; at: @",
-    "NotifyStay; pin: $; place: @; arrived: 2026-11-22; until: 2026-11-25",
+    "NotifyStay; pin: $; members: #4 HEAD; place: @; arrived: 2026-11-22; until: 2026-11-25",
 ];
 
 /// Everything that the applicant has after a step.
@@ -54,6 +54,8 @@ struct Seen {
     list: Vec<(Application, Vec<ApplicationAction>)>,
     events: Vec<(ApplicationId, ApplicationState)>,
     record: PersonVersion,
+    /// The short stays of the applicant's child, who is reported together with a stranger.
+    stays: usize,
 }
 
 fn applications(town: &Town) -> Vec<Application> {
@@ -77,6 +79,7 @@ fn seen(town: &Town, result: Option<Result<Accepted, Rejection>>) -> Seen {
             .map(|it| view.application_event(it.sequence).unwrap().unwrap())
             .collect(),
         record: town.registry.record(2),
+        stays: view.short_stays().filter(|it| it.person.get() == 4).count(),
     }
 }
 

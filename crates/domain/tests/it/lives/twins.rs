@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use banyan_domain::applications::ApplicationView as _;
 use banyan_domain::person::{Reading, read};
 use banyan_domain::{
     CalendarDate, CommandName, FIELDS, Link, MemoryView, PersonId, PersonVersion, Residence,
@@ -189,7 +190,12 @@ impl<'a> Side<'a> {
         ]);
         let differing = parts.filter(|(_, is_same)| !is_same);
         let mut differences = Vec::from_iter(differing.map(|(name, _)| name.to_owned()));
-        let (ours, twin) = (self.facts(&one), other.facts(&two));
+        let (mut ours, twin) = (self.facts(&one), other.facts(&two));
+        // An application that was filed during a merge gives this task, and a twin files none.
+        let task = format!("task {:?}", TaskKind::EventsToAssign);
+        if !twin.contains(&task) && !self.view.filed_by(own).unwrap().is_empty() {
+            ours.remove(&task);
+        }
         differences.extend(ours.difference(&twin).map(|it| format!("+{it}")));
         differences.extend(twin.difference(&ours).map(|it| format!("-{it}")));
         differences

@@ -87,7 +87,10 @@ impl Registry {
                 last_day: given.get("until").map(|_| date(given, "until")),
             })),
             CommandName::NotifyStay => Command::NotifyStay(Box::new(NotifyStay {
-                guests: vec![banyan_domain::StayGuest::Pin(pin)],
+                guests: std::iter::once(pin)
+                    .chain(self.members(given).iter().map(|it| it.pin))
+                    .map(banyan_domain::StayGuest::Pin)
+                    .collect(),
                 host: None,
                 place: place(given.get("place").expect("place")),
                 arrived: moment(given.get("arrived").expect("arrived")),
