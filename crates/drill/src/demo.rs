@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use banyan_domain::CalendarDate;
 use banyan_topology::{SiteRole, Topology};
 use banyan_wire::v1;
-use futures::future::{FutureExt as _, OptionFuture};
+use futures::future::{FutureExt as _, OptionFuture, join3};
 use serde::Serialize;
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
@@ -216,7 +216,7 @@ pub async fn run(options: &Options, observer: &mut dyn Observer) -> Result<Finis
     );
     let drill = Box::pin(rehearsal::run(&mut cluster, plan, &rehearsing, observer))
         .inspect(|_| over.cancel());
-    let (drill, issued, applied) = tokio::join!(drill, issuing, Box::pin(applicants.run(&over)));
+    let (drill, issued, applied) = join3(drill, issuing, Box::pin(applicants.run(&over))).await;
     let drill = drill?;
     applied.map_err(DemoError::Applications)?;
     let checking = Box::pin(applicants.check(&places.provincial_node));

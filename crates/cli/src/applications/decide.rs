@@ -1,15 +1,19 @@
 //! An office's decisions on an application.
 
 use banyan_client::new_key;
-use banyan_wire::json::applications::{ChangedApplication, state};
+use banyan_wire::json::Accepted;
+use banyan_wire::json::applications::{Application, ChangedApplication, state};
 use banyan_wire::v1::{self, applied_command::Kind};
 use clap::Args;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::Tracked;
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
 use crate::shell::input::Faults;
+use crate::shell::output::put;
 use crate::shell::session::{Session, Usual};
 use crate::shell::write::{self, Write};
 
@@ -52,6 +56,14 @@ pub(crate) struct Approval {
     issued: Option<String>,
     #[command(flatten)]
     write: Write,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Approved {
+    #[serde(flatten)]
+    accepted: Accepted,
+    /// Null if it could not be read after the write.
+    application: Option<Application>,
 }
 
 impl Decision {
@@ -118,13 +130,16 @@ impl Approval {
             .get_application(session.node.as_deref(), request);
         let it = found.await?.answer.application.unwrap_or_default();
         let mut filing = it.filing.unwrap_or_default();
-        match filing.command.as_mut().and_then(|it| it.kind.as_mut()) {
-            // The law's conditions are checked only for a marriage that is registered today.
-            Some(Kind::RegisterMarriage(it)) => it.date = self.write.day(),
-            Some(Kind::RequestMove(it)) => it.consented |= self.consented,
-            Some(Kind::RegisterHousehold(it)) => it.consented |= self.consented,
-            Some(Kind::JoinHousehold(it)) => it.consented |= self.consented,
-            _ => {}
+        if let Some(kind) = filing.command.as_mut().and_then(|it| it.kind.as_mut()) {
+            if let Some(request) = as_request(kind) {
+                *kind = Kind::RequestMove(request);
+            }
+            match kind {
+                // The law's conditions are checked only for a marriage that is registered today.
+                Kind::RegisterMarriage(it) => it.date = self.write.day(),
+                Kind::RequestMove(it) if it.until.is_none() => it.consented |= self.consented,
+                _ => {}
+            }
         }
         let document = v1::SourceDocument {
             kind: it.source,
@@ -132,7 +147,7 @@ impl Approval {
             issued,
         };
         let approval = v1::ApproveApplication {
-            id: it.id,
+            id: it.id.clone(),
             expected_version: self.reviewed.expected_version,
             command: filing.command,
             household: filing.household,
@@ -143,6 +158,95 @@ impl Approval {
             document: Some(document),
             kind: Some(v1::command::Kind::ApproveApplication(approval.into())),
         };
-        write::submit(global, &self.write, command).await
+        Box::pin(submit(global, &self.write, it.id, command)).await
     }
+}
+
+/// A residence as a move request, the only form in which a ward can register somebody from another
+/// area. A request that needs no confirmation completes at once.
+fn as_request(kind: &Kind) -> Option<v1::RequestMove> {
+    let newcomer = |pin: &str, relation: i32, text: &str| v1::Newcomer {
+        pin: pin.to_owned(),
+        relation,
+        relation_text: text.to_owned(),
+    };
+    Some(match kind {
+        Kind::RegisterHousehold(it) => {
+            let others = it
+                .members
+                .iter()
+                .map(|it| newcomer(&it.pin, it.relation, &it.relation_text));
+            v1::RequestMove {
+                members: std::iter::once(newcomer(&it.pin, 0, ""))
+                    .chain(others)
+                    .collect(),
+                place: it.place.clone(),
+                date: it.date,
+                consented: it.consented,
+                number: it.number.clone(),
+                ..Default::default()
+            }
+        }
+        Kind::JoinHousehold(it) => v1::RequestMove {
+            members: vec![newcomer(&it.pin, it.relation, &it.relation_text)],
+            other_pin: it.other_pin.clone(),
+            date: it.date,
+            consented: it.consented,
+            ..Default::default()
+        },
+        Kind::RegisterStay(it) if it.absence == 0 && it.until.is_some() => v1::RequestMove {
+            members: vec![newcomer(&it.pin, 0, "")],
+            place: it.place.clone(),
+            date: it.from,
+            until: it.until,
+            host: it.host.clone(),
+            ..Default::default()
+        },
+        _ => return None,
+    })
+}
+
+/// Submits an approval, and says whether it has registered anything yet.
+async fn submit(
+    global: &Global,
+    write: &Write,
+    id: String,
+    command: v1::Command,
+) -> Result<Exit, Failure> {
+    let (session, key, outcome) = write::decide(global, write, command).await?;
+    let accepted = match &outcome.result {
+        Some(v1::outcome::Result::Accepted(it)) if !write.dry_run => it,
+        _ => return write::report(global, &session, write, &key, &outcome).await,
+    };
+    let token = outcome.token.clone();
+    let request = v1::GetApplicationRequest {
+        id,
+        consistency: Some(v1::Consistency {
+            level: Some(v1::consistency::Level::Session(v1::Session { token })),
+            forward: true,
+        }),
+        ..Default::default()
+    };
+    // The write is committed even if this read fails.
+    let found = session
+        .client
+        .get_application(session.node.as_deref(), request);
+    let application = found.await.ok().and_then(|it| it.answer.application);
+    if global.json {
+        global.output().json(&Approved {
+            accepted: Accepted::of(&outcome, accepted, write::uuid_of(&key), false),
+            application: application.as_ref().map(Application::of),
+        });
+        return Ok(Exit::Done);
+    }
+    write::report(global, &session, write, &key, &outcome).await?;
+    put(&match application {
+        Some(it) if it.state() == v1::ApplicationState::Transferred => format!(
+            "{} is transferred. Nothing is registered until the old ward confirms move request {}.",
+            it.id, it.r#move
+        ),
+        Some(it) => format!("{} is {}.", it.id, state(it.state())),
+        None => "`banyan application show` says whether the old ward has to confirm.".to_owned(),
+    });
+    Ok(Exit::Done)
 }

@@ -1,6 +1,6 @@
 //! `banyan application`: what citizens have applied for online, and an office's decisions.
 
-mod decide;
+pub(crate) mod decide;
 mod text;
 
 use std::path::PathBuf;
@@ -34,7 +34,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         read: Read,
     },
-    /// Approve an application and register what was applied for, in one step
+    /// Approve and register in one step; a move from another ward waits for that ward
     Approve(Approval),
     /// Ask the applicant for more
     Ask(Decision),
@@ -204,6 +204,7 @@ async fn download(global: &Global, it: Download) -> Result<Exit, Failure> {
         id: it.application.id,
         scan: it.scan.unwrap_or_default(),
         purpose: it.purpose.unwrap_or_default(),
+        pin: String::new(),
     };
     let file = NewFile::create(&it.out)?;
     let session = Session::open(global, Usual::Nobody)?;

@@ -31,7 +31,7 @@ pub(super) fn list(applications: &[v1::Application]) -> String {
             id,
             procedure(procedure_of(it)),
             name(it.applicant_name.as_ref()),
-            state(it.state()),
+            standing(it),
             moment::local(it.filed_ms),
             deadline(it),
         ]);
@@ -50,7 +50,7 @@ pub(super) async fn card(session: &Session, it: &v1::Application) -> String {
     let applicant = format!("{} {}", it.applicant_pin, name(it.applicant_name.as_ref()));
     let mut rows = vec![
         ("application".to_owned(), it.id.clone()),
-        ("state".into(), state(it.state())),
+        ("state".into(), standing(it)),
         ("version".into(), number(it.version)),
         ("deadline".into(), deadline(it)),
         ("applicant".into(), applicant),
@@ -60,13 +60,14 @@ pub(super) async fn card(session: &Session, it: &v1::Application) -> String {
     rows.extend(applied_for(session, it).await);
     for (at, party) in it.parties.iter().enumerate() {
         let (role, agreement) = (party.role().as_str_name(), party.agreement().as_str_name());
-        let who = format!(
-            "{} {} {}",
-            word(role, "PARTY_ROLE_"),
-            party.pin,
-            name(party.name.as_ref())
-        );
-        let text = format!("{}: {}", who.trim_end(), word(agreement, "AGREEMENT_"));
+        let (pin, named) = (&party.pin, name(party.name.as_ref()));
+        let who = match party.role() {
+            // The applicant names any member of the household.
+            v1::PartyRole::Head => format!("head of the household of {pin}, {named}"),
+            _ => format!("{} {pin} {named}", word(role, "PARTY_ROLE_")),
+        };
+        let who = who.trim_end_matches([' ', ',']);
+        let text = format!("{who}: {}", word(agreement, "AGREEMENT_"));
         rows.push((format!("party {at}"), text));
     }
     for scan in &it.scans {
@@ -206,6 +207,15 @@ pub(super) fn report(report: &v1::GetApplicationReportResponse) -> String {
 
 fn name(name: Option<&v1::PersonName>) -> String {
     name.map(full_name).unwrap_or_default()
+}
+
+fn standing(it: &v1::Application) -> String {
+    state(it.state())
+        + if it.taken_back {
+            ", later taken back"
+        } else {
+            ""
+        }
 }
 
 fn deadline(it: &v1::Application) -> String {

@@ -57,7 +57,7 @@ const ROWS: &[Row] = rows! {
      biometric clear|confirm|resolve|require|suspend, pin allot|reestablish, officer, \
      duplicate report|merge|dismiss|part, org add|update|suspend|resume, \
      org officer add|update|approve|suspend|resume, purpose add|update|suspend|resume, \
-     application approve, correction request|uphold|decline, \
+     correction request|uphold|decline, \
      attachment withdraw, document bar|lift-bar, \
      unit merge|split|rename|move|country|reform|withdraw" => json::Accepted;
     "birth register, death register, stay notify, absence declare"
@@ -88,6 +88,7 @@ const ROWS: &[Row] = rows! {
     "pin campaign" => pin::campaign::Shape;
     "duplicate scan" => duplicate::results::Results<'_>;
     "org list, org officer list, purpose list" => json::directory::DirectoryPage;
+    "application approve" => applications::decide::Approved, json::Accepted;
     "application list" => json::applications::ApplicationPage;
     "application show" => json::applications::OneApplication;
     "application ask|refuse|invite|consent" => json::applications::ChangedApplication;

@@ -219,6 +219,15 @@ fn a_move_is_refused_and_another_approved(office: &Office<'_>, pin: &str) {
     );
     assert_eq!(refused["application"]["state"], "refused");
     let id = office.file(pin, &filing, &[]);
-    office.decide("approve", &id, "--office C06 --consented");
+    let (desk, version) = (office.desk, &office.show(&id)["version"]);
+    let said = desk.types(&format!(
+        "banyan pki issue ward --area 16690 --dir cluster/pki && \
+         banyan --contexts cluster/pki/contexts.toml --as ward application approve {id} \
+         --expected-version {version} --office CA.1 --consented"
+    ));
+    let text = said.ends_with(0).out;
+    assert!(text.contains("until the old ward confirms"), "{text}");
+    let number = &office.show(&id)["move_number"];
+    centre(desk, &format!("move confirm {pin} --number {number}"));
     assert_eq!(office.show(&id)["state"], "approved");
 }
