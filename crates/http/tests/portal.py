@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 import banyan
 
 url, pki, hook, scan = sys.argv[1:]
-deliveries = queue.Queue()
+deliveries, seen = queue.Queue(), set()
 
 
 def client(who):
@@ -36,7 +36,7 @@ class Hook(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-def hear(state, seen=set()):
+def hear(state):
     """Waits for the next event, which must be signed and give the application's new state."""
     headers, body = deliveries.get(timeout=120)
     signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
