@@ -83,7 +83,9 @@ pub(crate) fn read_filing(filing: &v1::Filing) -> Result<Filing, Faults> {
     })
 }
 
-fn filing_to_wire(filing: &Filing) -> v1::Filing {
+/// A filing for the wire.
+#[must_use]
+pub fn filing_to_wire(filing: &Filing) -> v1::Filing {
     v1::Filing {
         procedure: filing.procedure.code(),
         command: applied(kind_to_wire(&filing.command)),
@@ -152,7 +154,7 @@ pub(crate) fn read_step(step: &v1::ApplicationStep) -> Result<Command, Faults> {
     let id = gather.value("id", ApplicationId::parse(&step.id));
     let action = gather.code("action", step.action, Action::from_code);
     let is_of_office = action.is_some_and(|action| action.name() == CommandName::DecideApplication);
-    let citizen = (!is_of_office)
+    let citizen = (action.is_some() && !is_of_office)
         .then(|| gather.value("pin", Pin::parse(&step.pin)))
         .flatten();
     if is_of_office && step.expected_version == 0 {

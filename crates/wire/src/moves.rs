@@ -231,3 +231,49 @@ fn read_stamp(stamp: &v1::MoveStamp) -> Result<Stamp, Faults> {
         by: principal.zip(office),
     }))
 }
+
+/// A command that registers a residence, in the shape that all of them fit.
+#[must_use]
+pub fn as_request(kind: &Kind) -> Option<v1::RequestMove> {
+    let newcomer = |pin: &str, relation: i32, text: &str| v1::Newcomer {
+        pin: pin.to_owned(),
+        relation,
+        relation_text: text.to_owned(),
+    };
+    Some(match kind {
+        Kind::RequestMove(it) => (**it).clone(),
+        Kind::RegisterHousehold(it) => {
+            let others = it
+                .members
+                .iter()
+                .map(|it| newcomer(&it.pin, it.relation, &it.relation_text));
+            v1::RequestMove {
+                members: [newcomer(&it.pin, 0, "")]
+                    .into_iter()
+                    .chain(others)
+                    .collect(),
+                place: it.place.clone(),
+                date: it.date,
+                consented: it.consented,
+                number: it.number.clone(),
+                ..Default::default()
+            }
+        }
+        Kind::JoinHousehold(it) => v1::RequestMove {
+            members: vec![newcomer(&it.pin, it.relation, &it.relation_text)],
+            other_pin: it.other_pin.clone(),
+            date: it.date,
+            consented: it.consented,
+            ..Default::default()
+        },
+        Kind::RegisterStay(it) => v1::RequestMove {
+            members: vec![newcomer(&it.pin, 0, "")],
+            place: it.place.clone(),
+            date: it.from,
+            until: Some(it.until.unwrap_or_default()),
+            host: it.host.clone(),
+            ..Default::default()
+        },
+        _ => return None,
+    })
+}

@@ -301,11 +301,11 @@ macro_rules! operations {
                 /// Lists a citizen's applications and requests for agreement, or an office's.
                 ListApplications(ListApplicationsRequest) -> ListApplicationsResponse
                     = list_applications in applications::lists: READ_APPLICATIONS, Reads, read, personal,
-                    "/applications/list", unary, other, "application", any;
+                    "/applications/list", unary, other, "application", vouches;
                 /// Returns one application.
                 GetApplication(GetApplicationRequest) -> GetApplicationResponse
                     = get_application in applications::lists: READ_APPLICATIONS, Reads, read, personal,
-                    "/applications/get", unary, other, "application", any;
+                    "/applications/get", unary, other, "application", vouches;
                 /// Stores a scan for an application.
                 PutApplicationScan(PutApplicationScanRequest) -> PutApplicationScanResponse
                     = put_application_scan in applications::files: APPLY, Writes, leader, public,

@@ -165,45 +165,13 @@ impl Approval {
 /// A residence as a move request, the only form in which a ward can register somebody from another
 /// area. A request that needs no confirmation completes at once.
 fn as_request(kind: &Kind) -> Option<v1::RequestMove> {
-    let newcomer = |pin: &str, relation: i32, text: &str| v1::Newcomer {
-        pin: pin.to_owned(),
-        relation,
-        relation_text: text.to_owned(),
-    };
-    Some(match kind {
-        Kind::RegisterHousehold(it) => {
-            let others = it
-                .members
-                .iter()
-                .map(|it| newcomer(&it.pin, it.relation, &it.relation_text));
-            v1::RequestMove {
-                members: std::iter::once(newcomer(&it.pin, 0, ""))
-                    .chain(others)
-                    .collect(),
-                place: it.place.clone(),
-                date: it.date,
-                consented: it.consented,
-                number: it.number.clone(),
-                ..Default::default()
-            }
-        }
-        Kind::JoinHousehold(it) => v1::RequestMove {
-            members: vec![newcomer(&it.pin, it.relation, &it.relation_text)],
-            other_pin: it.other_pin.clone(),
-            date: it.date,
-            consented: it.consented,
-            ..Default::default()
-        },
-        Kind::RegisterStay(it) if it.absence == 0 && it.until.is_some() => v1::RequestMove {
-            members: vec![newcomer(&it.pin, 0, "")],
-            place: it.place.clone(),
-            date: it.from,
-            until: it.until,
-            host: it.host.clone(),
-            ..Default::default()
-        },
-        _ => return None,
-    })
+    if matches!(kind, Kind::RegisterStay(stay) if stay.absence != 0 || stay.until.is_none()) {
+        return None;
+    }
+    let kind = Some(kind.clone());
+    banyan_wire::moves::as_request(&banyan_wire::applications::kind_of(&v1::AppliedCommand {
+        kind,
+    })?)
 }
 
 /// Submits an approval, and says whether it has registered anything yet.

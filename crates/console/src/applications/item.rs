@@ -44,9 +44,12 @@ fn actions(page: &Page, application: &v1::Application) -> Html {
         decision::offered(application),
     );
     let (person, is_pending) = (application.result_person_id, is_pending(application));
-    let command = approval::job(application).filter(|_| application.state() == State::Approved);
+    let command = approval::job(application)
+        .filter(|_| application.state() == State::Approved && !application.taken_back);
     html! {
         @if is_pending && application.actions.is_empty() { p.notice { (page.t("applications.not_yours")) } }
+        @if application.taken_back { p.notice { (page.t("applications.taken_back")) } }
+        @if is_pending && lacks_host(application) { p.notice { (page.t("applications.no_host")) } }
         .actions {
             @if let Some(form) = approval { a.button href=(form) { (page.t("applications.approve")) } }
             @for (action, title, form) in steps { a.button.secondary[action != Action::Invite] href=(form) { (page.t(title)) } }
@@ -58,6 +61,18 @@ fn actions(page: &Page, application: &v1::Application) -> Html {
         }
         @if let Some(job) = command { (documents::for_command(page, job.command, person)) }
     }
+}
+
+/// Whether it is for a temporary residence, and no host was asked.
+fn lacks_host(application: &v1::Application) -> bool {
+    let procedure = application.filing.as_ref().map(v1::Filing::procedure);
+    matches!(
+        procedure,
+        Some(v1::Procedure::TemporaryResidence | v1::Procedure::Renewal)
+    ) && application
+        .parties
+        .iter()
+        .all(|party| party.role() != v1::PartyRole::Host)
 }
 
 fn is_readable(page: &Page, person: u64) -> bool {
@@ -213,6 +228,7 @@ pub(super) async fn scan(page: Page, Path(id): Path<String>, input: Input) -> Re
         id: id.ok_or(Failure::NotFound)?,
         scan: input.get("scan").to_owned(),
         purpose: page.purpose(),
+        pin: String::new(),
     };
     attachments::require_leader(&page)?;
     let file = page.call_within(attachments::TIMEOUT, request).await?;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use banyan_wire::moves::as_request;
 use banyan_wire::person::birth_data;
 use banyan_wire::text::split_name;
 use banyan_wire::v1::{self, command::Kind};
@@ -24,51 +25,6 @@ pub(crate) fn job(kind: &Kind) -> Option<&'static Job> {
         Kind::EndStay(_) => "end-stay",
         Kind::NotifyStay(_) => "short-stay",
         _ => super::moves::form_of(&as_request(kind)?).0,
-    })
-}
-
-/// A command that registers a residence, in the shape that all of them fit.
-fn as_request(kind: &Kind) -> Option<v1::RequestMove> {
-    let newcomer = |pin: &str, relation: i32, text: &str| v1::Newcomer {
-        pin: pin.to_owned(),
-        relation,
-        relation_text: text.to_owned(),
-    };
-    Some(match kind {
-        Kind::RequestMove(it) => (**it).clone(),
-        Kind::RegisterHousehold(it) => {
-            let others = it
-                .members
-                .iter()
-                .map(|it| newcomer(&it.pin, it.relation, &it.relation_text));
-            v1::RequestMove {
-                members: [newcomer(&it.pin, 0, "")]
-                    .into_iter()
-                    .chain(others)
-                    .collect(),
-                place: it.place.clone(),
-                date: it.date,
-                consented: it.consented,
-                number: it.number.clone(),
-                ..Default::default()
-            }
-        }
-        Kind::JoinHousehold(it) => v1::RequestMove {
-            members: vec![newcomer(&it.pin, it.relation, &it.relation_text)],
-            other_pin: it.other_pin.clone(),
-            date: it.date,
-            consented: it.consented,
-            ..Default::default()
-        },
-        Kind::RegisterStay(it) => v1::RequestMove {
-            members: vec![newcomer(&it.pin, 0, "")],
-            place: it.place.clone(),
-            date: it.from,
-            until: Some(it.until.unwrap_or_default()),
-            host: it.host.clone(),
-            ..Default::default()
-        },
-        _ => return None,
     })
 }
 

@@ -42,6 +42,7 @@ pub(super) fn title(page: &Page, it: &v1::Application) -> &'static str {
 
 pub(super) fn tag(page: &Page, it: &v1::Application) -> Html {
     let tone = match it.state() {
+        State::Approved if it.taken_back => "bad",
         State::Approved | State::Received => "good",
         State::Refused | State::Lapsed => "bad",
         State::Withdrawn => "",
@@ -69,6 +70,7 @@ pub(super) fn next_step(page: &Page, it: &v1::Application) -> String {
         }
         State::Submitted if it.overdue => page.tf("portal.overdue", &[&ui::date(it.due.as_ref())]),
         State::Submitted => page.tf(&advice(State::Submitted), &[&ui::date(it.due.as_ref())]),
+        State::Approved if it.taken_back => page.t("applications.taken_back").to_owned(),
         State::Approved if !it.document.is_empty() => page.t("portal.document_ready").to_owned(),
         state => page.tf(&advice(state), &[&lapses]),
     }
@@ -213,6 +215,7 @@ pub(super) async fn download(page: Page, Path(id): Path<String>, input: Input) -
         id: id.clone(),
         scan: scan.to_owned(),
         purpose: page.purpose(),
+        pin: String::new(),
     };
     let file = page.call_within(attachments::TIMEOUT, request).await?;
     match scan {

@@ -115,7 +115,7 @@ pub(super) const FORMS: [Row; 10] = [
         procedure: Procedure::Marriage,
         title: "apply.marriage",
         papers: Some("apply.papers"),
-        fits: |own| own.spouse().is_none(),
+        fits: |own| own.spouse().is_none() && !own.is_under_age,
         build: civil::marriage,
         ..CIVIL
     },

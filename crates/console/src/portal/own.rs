@@ -13,6 +13,8 @@ pub(super) struct Own {
     pub(super) residence: v1::PersonResidence,
     /// Empty until [`Self::read_children`].
     pub(super) minors: Vec<v1::MinorChild>,
+    /// Whether the citizen does not turn 18 before next year.
+    pub(super) is_under_age: bool,
 }
 
 impl Own {
@@ -26,7 +28,9 @@ impl Own {
         };
         let found = page.call(request).await?;
         page.saw(found.as_of.as_ref());
+        let born = record.data.as_ref().and_then(|data| data.birth_date);
         Ok(Box::new(Self {
+            is_under_age: born.is_some_and(|born| page.today().year < born.year + 18),
             data: record.data.clone().unwrap_or_default(),
             residence: found.residence.unwrap_or_default(),
             minors: Vec::new(),

@@ -76,7 +76,8 @@ test("citizens apply online", async (t) => {
     await shows(page, /Check your answers(?![^]*There is a problem)/);
     await shows(page, review);
     const text = await page.innerText("main");
-    for (const [name, value] of pages.flatMap(({ press, ...values }) => Object.entries(values))) {
+    for (const [name, value] of pages.flatMap((values) => Object.entries(values))) {
+      if (name === "press") continue;
       const shown = value === true ? names[name.split(".")[1]] : (value.name ?? value);
       assert.ok(text.includes(shown), `the review lacks ${name}: ${text}`);
     }

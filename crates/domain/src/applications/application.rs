@@ -3,7 +3,9 @@
 use super::{ApplicationAction as Action, ApplicationId, Filing, KEPT_DAYS, Portal, Procedure};
 use crate::registers::attachments::Upload;
 use crate::values::codes::coded;
-use crate::{CalendarDate, Locality, PersonId, Pin, Principal, Reason, Timestamp, VersionNumber};
+use crate::{
+    CalendarDate, Command, Locality, PersonId, Pin, Principal, Reason, Timestamp, VersionNumber,
+};
 
 coded! {
     /// The state of an application.
@@ -159,6 +161,8 @@ pub struct Application {
     pub result: Option<PersonId>,
     /// The move request that its approval opened.
     pub move_number: Option<u32>,
+    /// The rows of a report of guests that were entered when it was filed.
+    pub entered_guests: Vec<u32>,
 }
 
 impl Application {
@@ -248,6 +252,20 @@ impl Application {
         ])
     }
 
+    /// What its office has to decide: the filing, without guests who are already entered.
+    #[must_use]
+    pub fn undecided(&self) -> Filing {
+        let mut filing = self.filing.clone();
+        if let Command::NotifyStay(report) = &mut filing.command
+            && self.state != ApplicationState::Received
+        {
+            let rows = (0..).zip(std::mem::take(&mut report.guests));
+            let others = rows.filter(|(row, _)| !self.entered_guests.contains(row));
+            report.guests = others.map(|(_, guest)| guest).collect();
+        }
+        filing
+    }
+
     /// The state that its applicant is shown.
     #[must_use]
     pub fn shown_state(&self) -> ApplicationState {
@@ -264,6 +282,7 @@ impl Application {
         (seen.state, seen.result, seen.move_number) = (self.shown_state(), None, None);
         if self.is_report() {
             seen.history.truncate(1);
+            seen.entered_guests.clear();
             seen.since = CalendarDate::in_viet_nam(self.filed());
             seen.until = seen.since;
         }

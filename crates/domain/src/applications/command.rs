@@ -92,6 +92,8 @@ coded! {
         TooManyUploads = 16 "a person uploads at most 30 scans in a day",
         /// See [`KEPT_DAYS`](super::KEPT_DAYS).
         NoFile = 17 "the application has no such scan or document, or it has expired",
+        /// Nobody marries themselves or moves twice.
+        NamedTwice = 18 "the application names a person twice",
     }
 }
 

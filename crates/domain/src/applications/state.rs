@@ -1,6 +1,10 @@
 //! Applications in the state: their index entries and typed reads.
 
-use super::{Application, ApplicationId, ApplicationList, ApplicationState};
+use super::{
+    Application, ApplicationAction, ApplicationId, ApplicationList, ApplicationState, HistoryEntry,
+};
+use crate::mistakes::revision::Standing;
+use crate::person::state::history;
 use crate::registers::state::parents::{has_parental_access, kept_record};
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::{CalendarDate, EventSequence, PersonId, PersonVersion, View, ViewFault};
@@ -28,6 +32,39 @@ impl Application {
         ];
         let entry = |key| (key, DirectoryValue::Applications(vec![self.id]));
         keys.into_iter().flatten().map(entry).collect()
+    }
+
+    /// Whether what its approval registered has since been reverted, annulled or voided.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn is_taken_back(&self, view: &dyn View) -> Result<bool, ViewFault> {
+        let registers = |entry: &&HistoryEntry| {
+            matches!(
+                entry.action,
+                ApplicationAction::Approve | ApplicationAction::Complete
+            )
+        };
+        let (ApplicationState::Approved, Some(record), Some(step)) = (
+            self.state,
+            self.result,
+            self.history.iter().rfind(registers),
+        ) else {
+            return Ok(false);
+        };
+        let versions = history(view, record)?;
+        let ends = |made: &PersonVersion, later: &PersonVersion| {
+            let lives_again = made.death.is_some() && later.death.is_none() && !later.is_closed();
+            later.version > made.version && lives_again
+        };
+        let mut made = versions
+            .iter()
+            .filter(|version| version.provenance.time == step.time);
+        Ok(versions.first().is_some_and(PersonVersion::is_voided)
+            || made.any(|made| {
+                Standing::of(made, &versions) == Standing::Reverted
+                    || versions.iter().any(|later| ends(made, later))
+            }))
     }
 }
 

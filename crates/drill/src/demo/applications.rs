@@ -221,7 +221,7 @@ fn absence(pin: &str) -> Result<v1::AppliedCommand> {
         host: None,
     };
     Ok(v1::AppliedCommand {
-        kind: Some(applied_command::Kind::RegisterStay(stay.into())),
+        kind: Some(applied_command::Kind::RegisterStay(stay)),
     })
 }
 

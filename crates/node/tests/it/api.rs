@@ -135,7 +135,9 @@ impl Api {
     pub(crate) fn submission(&self, kind: &str, content: Value) -> Value {
         let (basis, document) = match kind {
             "register_person" => ("collection", "collection_form"),
-            "attach_scan" | "save_draft" | "reserve_pin" | "allot_pin" => ("collection", "other"),
+            "attach_scan" | "save_draft" | "reserve_pin" | "allot_pin" | "application_step" => {
+                ("collection", "other")
+            }
             "register_birth" => ("birth_registration", "birth_certificate"),
             "record_death" | "record_unidentified_death" => ("civil_status", "death_certificate"),
             "annul_death" | "bar_parent" | "lift_parent_bar" => {
@@ -149,6 +151,7 @@ impl Api {
                 ("local_government", "authority_decision")
             }
             "card" => ("identity_card", "other"),
+            "approve_application" => ("residence", "residence_form"),
             "revert_event" => ("correction", "court_decision"),
             _ if ["household", "residence", "stay", "_move"]
                 .iter()

@@ -1,6 +1,7 @@
 //! What the service adds to applications: who is shown what, scans, documents and lists.
 
 use banyan_issuance::images::generated;
+use banyan_service::pipeline::clock::{Clock as _, SystemClock};
 use banyan_wire::json::token;
 use serde_json::{Value, json};
 
@@ -246,5 +247,67 @@ fn the_queue_holds_applications_and_corrections_by_deadline_on_every_page_size()
             total(WARD, "overdue")
         ],
         [4, 0, 0]
+    );
+}
+
+#[test]
+fn a_reverted_death_gives_its_informant_no_extract_of_a_later_one() {
+    let api = Api::start(1, "");
+    let [_, deceased] = residents(&api, ["An", "Ba"]);
+    let id = file(&api, 1, &death(&deceased))["id"].take();
+    api.ok(WARD, "/commands", &approval(&api, &id));
+    assert_eq!(get(&api, &citizen(1), &id)["taken_back"], false);
+    api.accepts(
+        CENTRE,
+        "annul_death",
+        json!({"pin": deceased, "expected_version": 2, "reason": "Alive"}),
+    );
+    api.accepts(
+        WARD,
+        "record_death",
+        json!({"pin": deceased, "death": {"kind": "deceased", "date": day(0)}}),
+    );
+    assert_eq!(get(&api, &citizen(1), &id)["taken_back"], true);
+    assert_eq!(
+        cause(
+            &api,
+            &citizen(1),
+            "/applications/files/get",
+            &json!({"id": id})
+        ),
+        "application.no_file"
+    );
+}
+
+#[test]
+fn an_unknown_guest_changes_nothing_that_the_host_or_another_guest_sees() {
+    let api = Api::start(1, "");
+    let [host, friend] = residents(&api, ["An", "Ba"]);
+    let unknown = "040190999999";
+    let report = json!({"guests": [{"pin": friend}, {"pin": unknown}], "place": vinh(),
+        "arrived_ms": SystemClock.now_ms(), "until": day(2), "reason": "Visit"});
+    let filed = file(
+        &api,
+        1,
+        &json!({"filing": {"procedure": "guests", "command": {"notify_stay": report}}}),
+    );
+    assert_eq!(filed["state"], "received");
+    let stays = api.ok(WARD, "/residence/get", &json!({"pin": friend}));
+    assert_eq!(
+        stays["short_stays"].as_array().map(Vec::len),
+        Some(1),
+        "{stays}"
+    );
+    let queued =
+        api.ok(WARD, "/applications/list", &json!({}))["applications"][0]["filing"].to_string();
+    assert!(
+        queued.contains(unknown) && !queued.contains(&friend),
+        "{queued}"
+    );
+    let readers = api.accesses(AUDITOR, json!({"pin": host}));
+    assert!(
+        readers
+            .iter()
+            .all(|record| record["operation"] != "ListApplications")
     );
 }

@@ -63,7 +63,10 @@ fn every_method_is_open_to_its_audience_and_closed_to_others() {
                     Access::Identified => open[0],
                     Access::Policy([Action::AdministerCluster | Action::ReadMetrics]) => open[2],
                     Access::Policy([Action::Audit, ..]) => who == "centre",
-                    Access::Policy([Action::QueryPerson | Action::ReadOwnRecord]) => false,
+                    Access::Policy(
+                        [Action::QueryPerson | Action::ReadOwnRecord]
+                        | [Action::ReadOwnRecord, Action::QueryPerson],
+                    ) => false,
                     Access::Policy([_, Action::ReadMetrics]) => true,
                     Access::Policy(_) if row.name == "ListBiometricReviews" => who == "centre",
                     // Only a citizen has children to list.

@@ -165,8 +165,17 @@ fn every_operation_keeps_its_declared_freshness_in_a_cut_off_province() {
         sample.assert_cannot_confirm(cluster, &sample.body);
         sample.assert_cannot_confirm(cluster, &with(sample.body.clone(), session.clone()));
         let code = sample.refusal(cluster, &allowing_a_week(&sample.body), PATIENCE);
-        assert_eq!(code, None, "{}", sample.path);
+        // The sample's application does not exist.
+        let missing = (sample.path == "/applications/get").then_some(Code::ApplicationRefused);
+        assert_eq!(code, missing, "{}", sample.path);
     }
+    let queue = api.call(
+        LEARNER,
+        CENTRE,
+        "POST /api/v1/applications/list",
+        &json!({}),
+    );
+    assert_eq!(queue.0, 200, "{}", queue.1);
     for sample in declared(Freshness::Any) {
         let code = sample.refusal(cluster, &sample.body, PATIENCE);
         // The sample's item is in no outbox.

@@ -704,8 +704,6 @@ fn the_required_fields_of_each_command_are_those_that_the_service_demands() {
             let is_known = is_known || name.contains("AnswerMove") && field == "reason";
             // A notice has either a `pin` or `guests`.
             let is_known = is_known || kind == "notify_stay" && field == "pin";
-            // An office's step has no `pin`.
-            let is_known = is_known || kind == "application_step" && field == "pin";
             if !is_known && !required.contains(&format!("\"{field}\"")) {
                 wrong.push(format!("{kind}.{field}"));
             }

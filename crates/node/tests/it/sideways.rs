@@ -124,6 +124,8 @@ fn commands(own: &str) -> Vec<(&'static str, Value)> {
         ("merge_records", pair.clone()),
         ("attach_scan", json!({"pin": ADULT, "upload": format!("{0}.1.9.{0}{0}.pdf", "0".repeat(32))})),
         ("withdraw_scan", json!({"pin": ADULT, "id": "0".repeat(32), "reason": "Test"})),
+        ("application_step", json!({"id": "A-7K3M-9XWD-2HRT-B5NC", "action": "refuse", "note": "Test", "expected_version": 1})),
+        ("approve_application", json!({"id": "A-7K3M-9XWD-2HRT-B5NC", "expected_version": 1, "command": {"end_stay": {"pin": ADULT}}})),
         ("dismiss_duplicate", pair.clone()),
         ("part_records", pair.clone()),
         ("merge_with_choices", json!({"records": pair, "keep": ["sex"]})),
@@ -312,7 +314,7 @@ fn the_audit_trail_of_a_pin_has_every_command_that_changed_the_record_on_any_pag
         api.submit(
             CENTRE,
             "request_correction",
-            json!({"pin": ADULT, "text": "Again"})
+            json!({"pin": ADULT, "text": "Wrong"})
         )
         .0,
         409

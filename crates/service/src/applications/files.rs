@@ -62,7 +62,7 @@ pub(crate) async fn get_application_file(
     let purpose = faults.purpose(&request.purpose).flatten();
     let (purpose, id) = (faults.none(purpose)?, parse_id(&request.id)?);
     let reading = service.open_reading(context, None).await?;
-    let caller = Caller::of(&reading, context, "", &request.purpose)?;
+    let caller = Caller::of(&reading, context, &request.pin, &request.purpose)?;
     let mut viewer = Viewer::new(service, context, &reading, caller);
     let (application, shown) = viewer.get(id)?;
     let no_file = || refused(ApplicationRule::NoFile);
@@ -75,7 +75,7 @@ pub(crate) async fn get_application_file(
         let applicant = viewer.person(application.applicant)?;
         let subject = subject(&viewer, &application, &applicant)?.ok_or_else(no_file)?;
         let is_informant = application.filing.procedure.row().applicant == Applicant::Informant;
-        let reader = Some(&applicant).filter(|_| !is_informant);
+        let reader = (!is_informant).then_some(&applicant);
         let issued;
         (issued, access) = Box::pin(issue_to_applicant(
             service,

@@ -8,7 +8,7 @@ use banyan_domain::cards::Calendar;
 use banyan_domain::registers::kept_record;
 use banyan_domain::sharing::directory::Correction;
 use banyan_domain::{CalendarDate, Domicile, PersonId, PersonVersion};
-use banyan_wire::applications::application_to_wire;
+use banyan_wire::applications::{application_to_wire, filing_to_wire};
 use banyan_wire::errors::Code;
 use banyan_wire::person::{date_to_wire, name_to_wire, pin_to_wire, place_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
@@ -98,7 +98,15 @@ impl<'a> Viewer<'a> {
             Caller::Portal(_) => return Ok(None),
         };
         if shown.is_applicant || matches!(self.caller, Caller::Office) {
-            self.persons.push(applicant.person);
+            // An office sees only some reports of guests, so a record of its read would tell the
+            // host that a guest's PIN is wrong. It sees nothing that the report does not state.
+            let is_logged = shown.is_applicant || !application.is_report();
+            self.persons.extend(is_logged.then_some(applicant.person));
+            shown.taken_back = !application.is_report()
+                && self.reading.read(|view| application.is_taken_back(view))?;
+            if shown.taken_back {
+                shown.document.clear();
+            }
             shown.overdue = shown.due.is_some() && application.until < self.today;
         }
         shown.applicant_name = Some(name_to_wire(&applicant.data.name));
@@ -129,6 +137,7 @@ impl<'a> Viewer<'a> {
             actions: codes(application.office_actions()),
             legal_basis: row.legal_basis.code(),
             source: row.source.code(),
+            filing: Some(filing_to_wire(&application.undecided())),
             ..application_to_wire(application)
         };
         for party in shown.parties.iter_mut().filter(|party| party.person_id > 0) {

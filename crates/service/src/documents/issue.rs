@@ -2,6 +2,7 @@
 
 use banyan_document::words::Mark;
 use banyan_document::{Claims, KEY_FILE, KINDS, Kind, Subject, digest};
+use banyan_domain::applications::ApplicationRule;
 use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::{Action, Denial, Fields, Resource, decide};
 use banyan_domain::values::Fault;
@@ -24,6 +25,7 @@ use crate::pipeline::access_log::{Access, Logged, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
+use crate::registers::attachments::refused;
 use crate::{CallContext, Service};
 
 /// Younger persons are not offered a confirmation of their marital status.
@@ -119,7 +121,7 @@ pub(crate) async fn issue_to_applicant(
     let today = CalendarDate::in_viet_nam(now);
     let stated = reading.read(|view| gather_for(view, &actor, kind, person, today))?;
     let stated = stated
-        .ok_or_else(|| denied(context.actor(), Denial::Role))?
+        .ok_or_else(|| refused(ApplicationRule::NoFile))?
         .map_err(Refusal::detail)?;
     let facts = (stated.facts, stated.has_marks);
     let issued = sign(service, context, reading, (kind, person), facts, now).await?;

@@ -87,6 +87,12 @@ impl ServiceParts {
         let purpose = match method {
             Method::QueryPerson(request) => &request.purpose,
             Method::ReadEvents(request) => &request.purpose,
+            // Offices and citizens read these in a province that is cut off. Portals are outsiders.
+            Method::ListApplications(_) | Method::GetApplication(_)
+                if context.actor().role != banyan_domain::Role::Agency =>
+            {
+                return Ok(Freshness::Any);
+            }
             _ => return Ok(declared),
         };
         let caller = context.actor().principal.as_str();

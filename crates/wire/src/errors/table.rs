@@ -323,8 +323,8 @@ codes! {
         "a rule of the directory forbids this change"
         => "Follow the rule in the message; create purposes before organisations, and those before officers.";
     CorrectionPending 340 "BNY-0340" "CORRECTION_PENDING" Rejection FailedPrecondition 409
-        "a correction request for this person is already open"
-        => "Wait for the office to resolve the open request.";
+        "the person has too many open correction requests, or one with this text"
+        => "Wait for the office to resolve an open request.";
     CorrectionNotOpen 341 "BNY-0341" "CORRECTION_NOT_OPEN" Rejection FailedPrecondition 409
         "this person has no open correction request with that number"
         => "List the open requests again.";

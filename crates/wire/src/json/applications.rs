@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::data::Name;
 use super::directory::Correction;
-use super::{AsOf, Place, date, timestamp, word};
+use super::{AsOf, date, timestamp, word};
 use crate::cards::given;
 use crate::v1;
 
@@ -27,7 +27,7 @@ macro_rules! shapes {
 }
 
 // Declared after `shapes!`, which it uses.
-mod commands;
+pub mod commands;
 
 use commands::Filing;
 
@@ -48,6 +48,8 @@ shapes! {
         /// The last day for whoever has to act, while it waits for a citizen.
         lapses: Option<String> = it.lapses.as_ref().map(date),
         overdue: bool = it.overdue,
+        /// What it registered was later reverted, annulled or voided.
+        taken_back: bool = it.taken_back,
         applicant_name: Option<Name> = it.applicant_name.as_ref().map(Name::of),
         /// For offices.
         applicant_pin: Option<String> = given(it.applicant_pin.clone()),

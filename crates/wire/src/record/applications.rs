@@ -31,6 +31,7 @@ pub(super) fn to_stored(application: &Application) -> StoredApplication {
             ..application_to_wire(application)
         }),
         purpose: portal.map_or("", |portal| portal.purpose.as_str()).into(),
+        entered_guests: application.entered_guests.clone(),
         since: Some(date_to_wire(application.since)),
         until: Some(date_to_wire(application.until)),
         scans: application.scans.iter().map(Upload::to_string).collect(),
@@ -63,6 +64,7 @@ pub(super) fn read_application(stored: StoredApplication) -> Result<DirectoryVal
             .iter()
             .map(read_entry)
             .collect::<Result<_, _>>()?,
+        entered_guests: stored.entered_guests,
         result: record(wire.result_person_id),
         move_number: Some(wire.r#move).filter(|number| *number > 0),
     })))

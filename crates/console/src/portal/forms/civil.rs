@@ -126,7 +126,7 @@ pub(super) fn birth(form: &mut Asking<'_>) -> v1::Filing {
     });
     v1::Filing {
         household,
-        ..filing(Kind::RegisterBirth(take_birth(&mut data).into()))
+        ..filing(Kind::RegisterBirth(take_birth(&mut data)))
     }
 }
 
@@ -185,7 +185,7 @@ pub(super) fn marriage(form: &mut Asking<'_>) -> v1::Filing {
         place: form.input.place("place"),
         ..Default::default()
     };
-    filing(Kind::RegisterMarriage(link.into()))
+    filing(Kind::RegisterMarriage(link))
 }
 
 pub(super) fn death(form: &mut Asking<'_>) -> v1::Filing {
@@ -229,6 +229,6 @@ pub(super) fn death(form: &mut Asking<'_>) -> v1::Filing {
     });
     v1::Filing {
         place: form.input.place(ward),
-        ..filing(Kind::RecordDeath(v1::RecordDeath { pin, death }.into()))
+        ..filing(Kind::RecordDeath(v1::RecordDeath { pin, death }))
     }
 }

@@ -148,13 +148,10 @@ impl Asking<'_> {
 
 /// The agreements that the application collects are the consent that the command declares.
 fn request(request: v1::RequestMove) -> v1::Filing {
-    filing(Kind::RequestMove(
-        v1::RequestMove {
-            consented: true,
-            ..request
-        }
-        .into(),
-    ))
+    filing(Kind::RequestMove(v1::RequestMove {
+        consented: true,
+        ..request
+    }))
 }
 
 fn tenants(pins: Vec<String>) -> Vec<v1::Newcomer> {
@@ -259,7 +256,7 @@ pub(super) fn end_stay(form: &mut Asking<'_>) -> v1::Filing {
         from: stay.since,
         last_day: form.input.date("last_day"),
     };
-    filing(Kind::EndStay(end.into()))
+    filing(Kind::EndStay(end))
 }
 
 pub(super) fn relocation(form: &mut Asking<'_>) -> v1::Filing {
@@ -348,7 +345,7 @@ pub(super) fn absence(form: &mut Asking<'_>) -> v1::Filing {
         until: form.input.date("until"),
         host: None,
     };
-    filing(Kind::RegisterStay(stay.into()))
+    filing(Kind::RegisterStay(stay))
 }
 
 pub(super) fn guests(form: &mut Asking<'_>) -> v1::Filing {
@@ -384,5 +381,5 @@ pub(super) fn guests(form: &mut Asking<'_>) -> v1::Filing {
         reason: form.input.get("reason").to_owned(),
         ..Default::default()
     };
-    filing(Kind::NotifyStay(notice.with_guests(listed).into()))
+    filing(Kind::NotifyStay(notice.with_guests(listed)))
 }

@@ -5,7 +5,8 @@ use banyan_seeded_bugs::{SeededBug, planted};
 use super::{Stop, filing, of_office, require, settled, store, tally};
 use crate::applications::{
     Agreement, Application, ApplicationAction as Action, ApplicationRule as Rule,
-    ApplicationState as State, ApplicationView as _, Approval, PartyRole, Procedure,
+    ApplicationState as State, ApplicationView as _, Approval, Party, PartyRole, Procedure,
+    speaks_for,
 };
 use crate::engine::gates::Feature;
 use crate::engine::rules::nested;
@@ -46,6 +47,9 @@ fn may_approve(work: &Work<'_>, approval: &Approval) -> Result<(), Stop> {
         command.named() == filing.command.named() && keeps_household,
         Rule::OtherPersons,
     )?;
+    if filing.procedure.row().others == Some(PartyRole::Member) {
+        require_authority(work, &application)?;
+    }
     if filing.household.is_some() && approval.household.is_none() {
         return Ok(());
     }
@@ -58,6 +62,23 @@ fn may_approve(work: &Work<'_>, approval: &Approval) -> Result<(), Stop> {
                 .map_or(Ok(None), |member| filing::head_of(work, &member))?;
             let agreed = kept_record(work.view, agreed)?.map(|person| person.person);
             require(head == agreed, Rule::HeadChanged)?;
+        }
+    }
+    Ok(())
+}
+
+/// The applicant must still speak for each child who was not asked.
+fn require_authority(work: &Work<'_>, application: &Application) -> Result<(), Stop> {
+    let applicant = kept_record(work.view, application.applicant)?.ok_or(Rule::NotEntitled)?;
+    for pin in application.filing.command.applied_for() {
+        let is_asked = |party: &Party| party.role == PartyRole::Member && party.pin == pin;
+        if !application.parties.iter().any(is_asked)
+            && let Some(child) = work.person(&pin)?
+        {
+            require(
+                speaks_for(work.view, &applicant, child.person, work.today())?,
+                Rule::NotEntitled,
+            )?;
         }
     }
     Ok(())
@@ -135,13 +156,12 @@ fn approve(
 
 /// The end of a move request closes the application that opened it.
 fn follow_move(work: &Work<'_>, request: &Move) -> Read<Vec<Mutation>> {
-    let (action, state, note) = match request.state {
+    // The reason of a refusal is written for the other ward, and may be about any of the persons.
+    let (action, state) = match request.state {
         MoveState::Open => return Ok(Vec::new()),
-        MoveState::Completed => (Action::Complete, State::Approved, None),
-        MoveState::Refused | MoveState::Withdrawn => {
-            (Action::Refuse, State::Refused, request.reason.clone())
-        }
-        MoveState::Lapsed => (Action::Lapse, State::Lapsed, None),
+        MoveState::Completed => (Action::Complete, State::Approved),
+        MoveState::Refused | MoveState::Withdrawn => (Action::Refuse, State::Refused),
+        MoveState::Lapsed => (Action::Lapse, State::Lapsed),
     };
     let Some(before) = work
         .view
@@ -152,7 +172,7 @@ fn follow_move(work: &Work<'_>, request: &Move) -> Read<Vec<Mutation>> {
     };
     let mut after = before.clone();
     after.enter(work, state)?;
-    after.record(work, action, note, None);
+    after.record(work, action, None, None);
     Ok(store(Some(&before), after))
 }
 

@@ -3,6 +3,8 @@
 //! The outcome depends only on the applicant's own record and on what they typed. Whatever is found
 //! out about another person goes into fields that the applicant is not shown.
 
+use std::collections::BTreeSet;
+
 use super::{Stop, require, set, steps, store};
 use crate::applications::{
     ASKED_MAX, Agreement, Applicant, Application, ApplicationAction, ApplicationCommand,
@@ -16,8 +18,8 @@ use crate::registers::state::parents::holding;
 use crate::residence::rules::notice;
 use crate::sharing::directory::{DirectoryKey, DirectoryValue, DirectoryView as _};
 use crate::{
-    AreaCode, CalendarDate, Command, Counters, Domicile, Host, Locality, Mutation, PersonId,
-    PersonVersion, Pin, Place, Rejection, RelationshipRole, Text, Timestamp,
+    AreaCode, CalendarDate, Command, Counters, Domicile, Host, Locality, Mutation, NotifyStay,
+    PersonId, PersonVersion, Pin, Place, Rejection, RelationshipRole, Text, Timestamp,
 };
 
 /// The period of [`MONTHLY_MAX`].
@@ -58,16 +60,17 @@ pub(super) fn file(
         history: Vec::new(),
         result: None,
         move_number: None,
+        entered_guests: Vec::new(),
     };
     let mut mutations = steps::add_scans(work, &mut application, applicant, &command.scans)?;
     application.record(work, ApplicationAction::File, command.note.clone(), None);
-    let state = match enter_guests(work, &mut application.filing, applicant, counters)? {
-        Some(stays) => {
-            mutations.extend(stays);
+    mutations.extend(enter_guests(work, &mut application, applicant, counters)?);
+    let state = match &application.filing.command {
+        Command::NotifyStay(report) if report.guests.len() == application.entered_guests.len() => {
             ApplicationState::Received
         }
-        None if application.parties.iter().all(Party::has_agreed) => ApplicationState::Submitted,
-        None => ApplicationState::AwaitingAgreement,
+        _ if application.parties.iter().all(Party::has_agreed) => ApplicationState::Submitted,
+        _ => ApplicationState::AwaitingAgreement,
     };
     application.start(work, state)?;
     mutations.extend(ask(work, &mut application, applicant)?);
@@ -86,6 +89,10 @@ fn check_command(work: &Work<'_>, filing: &Filing) -> Result<(), Rejection> {
         || command.subject().is_some_and(|whose| whose.pin().is_none());
     let belongs = (filing.procedure.row().accepts)(command) && is_with_parent && !is_for_offices;
     require(belongs, Rule::OtherCommand)?;
+    let persons = command.applied_for();
+    if BTreeSet::from_iter(&persons).len() < persons.len() {
+        return Err(Rule::NamedTwice.into());
+    }
     let field = match command {
         Command::RegisterBirth(birth) if birth.birth_date > work.today() => "birth_date",
         Command::RecordDeath(record) if record.death.date.certainly_after(work.today()) => {
@@ -139,7 +146,11 @@ fn own_subject(
 fn office(work: &Work<'_>, filing: &Filing, own: &PersonVersion) -> Result<Place, Rejection> {
     let stated = Some(&filing.place).filter(|place| !place.is_empty());
     let typed = match filing.procedure.row().office {
-        DecidingOffice::Address => filing.command.address().or(stated),
+        DecidingOffice::Address => filing
+            .command
+            .address()
+            .filter(|place| !place.is_empty())
+            .or(stated),
         DecidingOffice::Stated => stated.or(filing.command.address()),
         DecidingOffice::Stay => {
             return Ok(stay_of(work, &filing.command, own)
@@ -366,16 +377,16 @@ fn list_for_applicant(work: &Work<'_>, application: &Application) -> Read<Mutati
     Ok(set(key, DirectoryValue::Applications(ids)))
 }
 
-/// Enters a report of guests. Returns `None` for any other filing, and for a report that a rule
-/// refuses because of a guest's record.
+/// Enters each guest of a report whom no rule refuses. One guest's record must not decide on
+/// another's stay, which that guest can see.
 fn enter_guests(
     work: &Work<'_>,
-    filing: &mut Filing,
+    application: &mut Application,
     host: &PersonVersion,
     counters: &mut Counters,
-) -> Result<Option<Vec<Mutation>>, Stop> {
-    let Command::NotifyStay(report) = &mut filing.command else {
-        return Ok(None);
+) -> Result<Vec<Mutation>, Stop> {
+    let Command::NotifyStay(report) = &mut application.filing.command else {
+        return Ok(Vec::new());
     };
     let name = Text::new(&host.data.name.full()).ok();
     report.host = name.map(|name| Host {
@@ -387,12 +398,31 @@ fn enter_guests(
     for (row, guest) in report.guests.iter().enumerate() {
         notice::is_born(row, guest, work.today())?;
     }
-    let mut own_part = report.clone();
-    own_part.guests.retain(|guest| guest.pin().is_none());
-    notice::record(work, &own_part)??;
-    let command = Command::NotifyStay(report.clone());
+    let with = |guests| NotifyStay {
+        guests,
+        ..(**report).clone()
+    };
+    notice::record(work, &with(Vec::new()))??;
+    let (mut guests, mut persons) = (Vec::new(), BTreeSet::new());
+    for (row, guest) in (0..).zip(&report.guests) {
+        let person = guest.pin().map_or(Ok(None), |pin| work.person(pin))?;
+        if notice::record(work, &with(vec![guest.clone()]))?.is_ok()
+            && person.is_none_or(|person| persons.insert(person.person))
+        {
+            guests.push(guest.clone());
+            application.entered_guests.push(row);
+        }
+    }
+    if guests.is_empty() {
+        return Ok(Vec::new());
+    }
+    let accepted = with(guests);
+    let command = Command::NotifyStay(Box::new(accepted.clone()));
     let entered = nested::run(work, &[], counters, command, |work| {
-        notice::record(work, report)
+        notice::record(work, &accepted)
     })?;
-    Ok(entered.ok())
+    if entered.is_err() {
+        application.entered_guests.clear();
+    }
+    Ok(entered.unwrap_or_default())
 }

@@ -10,15 +10,17 @@ use crate::engine::rules::work::Work;
 use crate::engine::state::tables::Tables;
 use crate::registers::attachments::AttachmentView as _;
 use crate::registers::rules::open_work::WorkEntry;
-use crate::registers::rules::{
-    Changed, Effects, Expect, Read, Register, Restriction, by_restore, carried_reason,
-};
+use crate::registers::rules::{Changed, Effects, Expect, Read, Register, Restriction, by_restore};
 use crate::sharing::directory::{DirectoryKey, DirectoryValue};
 use crate::{
-    CalendarDate, Command, Locality, Mutation, PersonId, PersonVersion, Timestamp, View, VoidRule,
+    CalendarDate, Command, Locality, Mutation, PersonId, PersonVersion, Reason, Timestamp, View,
+    VoidRule,
 };
 
 const ANY: ApplicationId = ApplicationId::from_bytes([0; 10]);
+/// The note that the applicant reads.
+const CLOSED_AGAIN: &str = "Hồ sơ được đóng sau khi khôi phục dữ liệu. Hãy nộp lại nếu cần. \
+    Closed after the registry was restored. Apply again if needed.";
 
 pub(crate) struct Applications;
 
@@ -152,7 +154,7 @@ fn refusals(view: &dyn Tables, ids: Vec<ApplicationId>) -> Read<Vec<(String, Com
         // An earlier history may have closed it.
         if let Some(pending) = view.application(id)?.filter(|own| own.state.is_pending()) {
             let refusal = ApplicationCommand {
-                note: Some(carried_reason()?),
+                note: Reason::new(CLOSED_AGAIN).ok(),
                 expected_version: pending.version(),
                 ..ApplicationCommand::new(id, ApplicationAction::Refuse)
             };

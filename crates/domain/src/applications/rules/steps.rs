@@ -1,10 +1,11 @@
 //! The steps between filing and approval.
 
+use super::filing::head_of;
 use super::{Stop, of_office, require, set, store};
 use crate::applications::{
     Agreement, Application, ApplicationAction as Action, ApplicationCommand,
-    ApplicationRule as Rule, ApplicationState as State, ApplicationView as _, Party, SCANS_MAX,
-    UPLOAD_MARK, speaks_for,
+    ApplicationRule as Rule, ApplicationState as State, ApplicationView as _, Party, PartyRole,
+    SCANS_MAX, UPLOAD_MARK, speaks_for,
 };
 use crate::engine::rules::work::Work;
 use crate::registers::attachments::{Attachment, AttachmentView as _, Upload};
@@ -39,7 +40,15 @@ pub(super) fn by_office(
         Action::PaperConsent => {
             let signer = after.parties.get_mut(command.party as usize);
             let signer = signer.filter(|signer| signer.agreement != Agreement::OnPaper);
-            signer.ok_or(Rule::NotNow)?.agreement = Agreement::OnPaper;
+            let signer = signer.ok_or(Rule::NotNow)?;
+            signer.agreement = Agreement::OnPaper;
+            // The paper is not that of a former head, who therefore has no further part.
+            if signer.role == PartyRole::Head {
+                let head = work
+                    .person(&signer.pin)?
+                    .map_or(Ok(None), |member| head_of(work, &member))?;
+                signer.person = signer.person.filter(|asked| Some(*asked) == head);
+            }
             party = Some(command.party);
             follow_agreements(work, &mut after)?;
         }

@@ -236,8 +236,8 @@ pub enum Rejection {
         /// The rule.
         rule: DirectoryRule,
     },
-    /// The person's previous correction request is still open.
-    #[error("a correction request for this person is already open")]
+    /// The person cannot have another open correction request.
+    #[error("the person has too many open correction requests, or one with this text")]
     CorrectionPending,
     /// The request was resolved or never made.
     #[error("this person has no open correction request with that number")]

@@ -162,6 +162,7 @@ fn application() -> BoxedStrategy<Application> {
                 history,
                 result,
                 move_number,
+                entered_guests: Vec::from_iter(move_number),
             }
         })
         .boxed()
