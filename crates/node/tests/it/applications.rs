@@ -294,7 +294,7 @@ fn an_unknown_guest_changes_nothing_that_the_host_or_another_guest_sees() {
     assert_eq!(filed["state"], "received");
     let stays = api.ok(WARD, "/residence/get", &json!({"pin": friend}));
     assert_eq!(
-        stays["short_stays"].as_array().map(Vec::len),
+        stays["residence"]["short_stays"].as_array().map(Vec::len),
         Some(1),
         "{stays}"
     );
