@@ -54,6 +54,20 @@ impl SigningKey {
         Ok(BASE64.encode(signature.map_err(|_| KeyError::Random)?))
     }
 
+    /// Signs claims as a JSON Web Token.
+    pub fn sign_token(&self, claims: &serde_json::Value) -> Result<String, KeyError> {
+        let header = serde_json::json!({"alg": ALGORITHM, "typ": "JWT", "kid": self.id()});
+        let message = [&header, claims]
+            .map(|part| BASE64.encode(part.to_string()))
+            .join(".");
+        Ok(format!("{message}.{}", self.sign(&message)?))
+    }
+
+    /// The public half, as a JSON Web Key.
+    pub fn to_jwk(&self) -> String {
+        serde_json::to_string(&self.public()).expect("a key is strings")
+    }
+
     fn public(&self) -> PublicKey {
         // An uncompressed point: a tag, then both coordinates.
         let (x, y) = self.0.public_key().as_ref()[1..].split_at(32);

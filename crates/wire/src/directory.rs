@@ -9,7 +9,7 @@ use banyan_domain::sharing::directory::{
     Title,
 };
 use banyan_domain::values::{Fault, FaultReason, reasons};
-use banyan_domain::{Actor, Command, Office, Pin, Reason, Role, VersionNumber};
+use banyan_domain::{Actor, AsciiCode, Command, Office, Pin, Reason, Role, VersionNumber};
 
 use crate::gather::Gather;
 use crate::identity::principal_of;
@@ -53,6 +53,8 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     terms.max_staleness_seconds = Some(given.max_staleness_seconds).filter(|it| *it > 0);
     terms.card_status = given.card_status;
     terms.by_cmnd = given.by_cmnd;
+    terms.paper_consent = given.paper_consent;
+    terms.assurance = read_set(&mut gather, "assurance", &given.assurance, AsciiCode::new);
     terms.files_applications = given.files_applications;
     terms.fold_names = given.fold_names;
     terms.customers_only = given.customers_only;
@@ -68,6 +70,27 @@ pub(crate) fn read_terms(entry: &v1::DirectoryEntry) -> Result<Terms, Faults> {
     if entry.officer.is_none() && terms.office.is_some() {
         gather.add("office", reasons::OFFICERS_ONLY);
     }
+    terms.redirect_uris = read_set(
+        &mut gather,
+        "redirect_uris",
+        &given.redirect_uris,
+        AsciiCode::new,
+    );
+    terms.client_keys = read_set(
+        &mut gather,
+        "client_keys",
+        &given.client_keys,
+        AsciiCode::new,
+    );
+    for (field, count, most) in [
+        ("assurance", given.assurance.len(), 10),
+        ("redirect_uris", given.redirect_uris.len(), 10),
+        ("client_keys", given.client_keys.len(), 4),
+    ] {
+        if count > most {
+            gather.add(field, reasons::LIST_TOO_LONG.with(&[&most]));
+        }
+    }
     gather.finish(Some(terms))
 }
 
@@ -76,6 +99,22 @@ fn terms_to_wire(terms: &Terms) -> v1::Terms {
         office: terms.office.as_ref().map_or("", Office::as_str).into(),
         card_status: terms.card_status,
         by_cmnd: terms.by_cmnd,
+        paper_consent: terms.paper_consent,
+        assurance: terms
+            .assurance
+            .iter()
+            .map(|acr| acr.as_str().into())
+            .collect(),
+        redirect_uris: terms
+            .redirect_uris
+            .iter()
+            .map(|uri| uri.as_str().into())
+            .collect(),
+        client_keys: terms
+            .client_keys
+            .iter()
+            .map(|key| key.as_str().into())
+            .collect(),
         files_applications: terms.files_applications,
         fold_names: terms.fold_names,
         customers_only: terms.customers_only,
@@ -159,7 +198,7 @@ pub(crate) fn read_officer(officer: &v1::Officer) -> Result<Officer, Faults> {
 fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
     let mut gather = Gather::default();
     let title = gather.value("title", Title::new(&purpose.title));
-    let legal_basis = gather.value("legal_basis", Title::new(&purpose.legal_basis));
+    let legal_basis = gather.optional("legal_basis", &purpose.legal_basis, Title::new);
     let released = read_set(
         &mut gather,
         "released",
@@ -190,7 +229,7 @@ fn read_purpose(purpose: &v1::Purpose) -> Result<Details, Faults> {
         );
     }
     let feed = gather.maybe("feed", purpose.feed.as_ref(), crate::feed::read_grant);
-    let (title, legal_basis) = gather.finish(title.zip(legal_basis))?;
+    let title = gather.finish(title)?;
     Ok(Details::Purpose(Purpose {
         title,
         legal_basis,
@@ -226,7 +265,7 @@ pub fn entry_to_wire(entry: &Entry) -> v1::DirectoryEntry {
         Details::Purpose(it) => {
             wire.purpose = Some(v1::Purpose {
                 title: it.title.as_str().into(),
-                legal_basis: it.legal_basis.as_str().into(),
+                legal_basis: it.legal_basis.as_ref().map_or("", Title::as_str).into(),
                 released: labels(&it.released),
                 verified: labels(&it.verified),
                 identity_required: it.identity_required,

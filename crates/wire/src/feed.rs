@@ -10,7 +10,7 @@ use banyan_domain::{AreaCode, EventKind};
 use crate::directory::read_set;
 use crate::gather::Gather;
 use crate::internal_v1::{
-    FeedName, FeedProgress, FeedUnits, ListingEnd, StoredListing, StoredSubscription,
+    FeedName, FeedProgress, FeedUnits, ListingEnd, StoredConsent, StoredListing, StoredSubscription,
 };
 use crate::v1;
 
@@ -154,5 +154,23 @@ impl StoredListing {
     pub fn covers(&self, sequence: u64) -> bool {
         self.all()
             .any(|it| it.after < sequence && (it.is_in_force() || sequence <= it.until))
+    }
+}
+
+impl StoredConsent {
+    /// What the citizen and the agency are shown of it.
+    #[must_use]
+    pub fn consent(&self) -> &v1::Consent {
+        static UNSET: LazyLock<v1::Consent> = LazyLock::new(Default::default);
+        self.consent.as_ref().unwrap_or(&UNSET)
+    }
+
+    /// The list of customers on which it puts its person.
+    #[must_use]
+    pub fn list(&self) -> FeedName {
+        FeedName {
+            organisation: self.consent().organisation.clone(),
+            id: self.consent().purpose.clone(),
+        }
     }
 }

@@ -10,6 +10,7 @@ pub mod applications;
 pub mod attachments;
 pub mod biometrics;
 pub mod cards;
+pub mod consent;
 mod data;
 pub mod directory;
 mod effects;
@@ -247,6 +248,11 @@ impl Person {
             amended: person.amended.map(Amendment::of),
         }
     }
+}
+
+/// A person's fields as the `data` of a response.
+pub fn data_value(data: &v1::PersonData) -> serde_json::Value {
+    serde_json::json!(Data::of(data))
 }
 
 /// Findings of a record or of an outcome.

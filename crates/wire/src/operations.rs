@@ -284,6 +284,14 @@ macro_rules! operations {
                 ChangeFollower(ChangeFollowerRequest) -> ChangeFollowerResponse
                     = change_follower in sharing::feed::followers: CITIZENS, Writes, leader, public,
                     "/followers/change", unary, other, nothing, current;
+                /// Records the calling citizen's consent to a purpose of an organisation.
+                GiveConsent(GiveConsentRequest) -> GiveConsentResponse
+                    = give_consent in sharing::consent::give: CITIZENS, Writes, leader, personal,
+                    "/consents/give", unary, other, varies, current;
+                /// Exchanges an authorization code for an ID token, as the token endpoint does.
+                RedeemCode(RedeemCodeRequest) -> RedeemCodeResponse
+                    = redeem_code in sharing::consent::redeem: QUERY_PERSON, Writes, leader, personal,
+                    "/consents/redeem", unary, other, varies, current;
             }
             Applications {
                 /// Files an application. A retry with the same key returns the same one.

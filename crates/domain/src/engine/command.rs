@@ -640,6 +640,12 @@ impl Command {
             Self::DirectoryWithTerms(change, terms) if change.serves_portals(Some(terms)) => {
                 return Feature::Applications.level();
             }
+            Self::Directory(change) if change.concerns_consent(None) => {
+                return Feature::Consent.level();
+            }
+            Self::DirectoryWithTerms(change, terms) if change.concerns_consent(Some(terms)) => {
+                return Feature::Consent.level();
+            }
             Self::Directory(it) => it.needs_level_4(None),
             Self::DirectoryWithTerms(_, terms) if terms.max_staleness_seconds.is_some() => {
                 return Feature::PurposeStaleness.level();

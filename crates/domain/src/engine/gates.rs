@@ -268,6 +268,8 @@ features! {
     Applications: RELEASE_0_5, Enabled;
     /// A person can have several open correction requests.
     SeveralCorrections: RELEASE_0_5, Enabled;
+    /// A purpose without a legal basis needs consent, which a citizen gives by signing in.
+    Consent: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

@@ -141,6 +141,10 @@ crate::reason_table! {
     PURPOSES_ONLY = "has settings that only a purpose can have";
     OFFICERS_ONLY = "is only for officers";
     LISTING_PERIOD = "is required for a feed of listed customers; set it with --listing-days";
+    NEEDS_LAW = "is only for a purpose with a legal basis";
+    AGENCIES_ONLY = "is only for an agency's account";
+    REDIRECT_URI = "must be an HTTPS address, or HTTP on 127.0.0.1 or [::1], without a fragment, wildcard or user name";
+    CLIENT_KEY = "must be a public JSON Web Key of the type EC, RSA or OKP";
     ENTRY_KIND = "needs exactly one of organisation, officer and purpose";
     RELEASED_AND_VERIFIED = "must not repeat a released field";
     REPORT_MONTH = "must be from January {} to the current month";

@@ -34,7 +34,7 @@ pub(crate) fn counts_as_query(record: &StoredAccess) -> bool {
     events_in(record) > 0
         || matches!(
             record.method.as_str(),
-            "QueryPerson" | "VerifyBiometrics" | "Identify" | "AddCustomer"
+            "QueryPerson" | "VerifyBiometrics" | "Identify" | "AddCustomer" | "RedeemCode"
         ) && (record.outcome.is_empty() || is_miss())
 }
 

@@ -4,18 +4,20 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use banyan_domain::law::policy::Denial;
-use banyan_domain::{PersonId, Role, View as _, ViewFault};
+use banyan_domain::{PersonId, PersonVersion, Role, View as _, ViewFault};
 use banyan_storage::{AccessTerm, ReadView};
 use banyan_wire::internal_v1::{AccessSegment, StoredAccess};
 use banyan_wire::record::access::ChainId;
-use banyan_wire::v1::{AccessEntry, ErrorDetail, ListAccessRequest, ListAccessResponse};
+use banyan_wire::v1::{AccessEntry, Consent, ErrorDetail, ListAccessRequest, ListAccessResponse};
 use tokio::time::Instant;
 
 use super::chains::Chains;
 use super::citizen::{Citizen, NAMED_AS_RELATIVE};
 use super::query::{self, LIMIT_DEFAULT, LIMIT_MAX, unreadable};
 use super::relatives::is_subject;
+use crate::documents::parents::as_parent;
 use crate::pipeline::access_log::{Access, Logged};
+use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::errors;
 use crate::pipeline::long_work::Size;
 use crate::pipeline::redaction::denied;
@@ -42,6 +44,8 @@ struct Filter<'a> {
     persons: Vec<u64>,
     times: RangeInclusive<i64>,
     citizen: Option<Citizen<'a>>,
+    /// A minor's consents, if the caller is a parent, who sees only the reads under them.
+    consents: Option<Vec<Consent>>,
 }
 
 pub(crate) async fn list_access(
@@ -68,13 +72,11 @@ pub(crate) async fn list_access(
         (None, own) => own.map_or(Ok(None), |own| view.version(own)),
     })?;
     let is_citizen = actor.role == Role::Citizen;
-    if is_citizen
-        && person
-            .as_ref()
-            .is_none_or(|it| Some(it.person) != actor.citizen())
-    {
-        return Err(denied(actor, Denial::Role));
-    }
+    let consents = match &person {
+        _ if !is_citizen => None,
+        Some(own) if Some(own.person) == actor.citizen() => None,
+        other => Some(consents_of_child(&reading, context, other.as_ref())?),
+    };
     if asked.is_some() && person.is_none() {
         service
             .disclose(
@@ -92,6 +94,7 @@ pub(crate) async fn list_access(
         request,
         persons,
         times,
+        consents,
         citizen: is_citizen.then(|| Citizen {
             principal: actor.principal.as_str(),
             wants_own: request.principal == actor.principal.as_str(),
@@ -131,6 +134,33 @@ pub(crate) async fn list_access(
             |_| response,
         )
         .await
+}
+
+/// Refuses any citizen but a parent who acts for this person.
+fn consents_of_child(
+    reading: &ReadSnapshot,
+    context: &CallContext,
+    child: Option<&PersonVersion>,
+) -> Result<Vec<Consent>, ErrorDetail> {
+    let actor = context.actor();
+    let refusal = || denied(actor, Denial::Role);
+    let child = child.ok_or_else(refusal)?;
+    let parent = reading.read(|view| as_parent(view, actor, child, reading.day()))?;
+    parent.ok_or_else(refusal)?;
+    let mut all = Vec::new();
+    for record in child.all_records() {
+        let stored = reading.read(|view| view.consents(record))?;
+        all.extend(stored.into_iter().filter_map(|stored| stored.consent));
+    }
+    Ok(all)
+}
+
+fn is_under(consent: &Consent, record: &StoredAccess) -> bool {
+    record.role == "agency"
+        && record.organisation == consent.organisation
+        && record.purpose == consent.purpose
+        && consent.given_ms <= record.time_ms
+        && (consent.ended_ms == 0 || record.time_ms <= consent.ended_ms)
 }
 
 impl Filter<'_> {
@@ -240,6 +270,10 @@ impl Filter<'_> {
             && equals(&self.request.operation, &record.method)
             && equals(&self.request.principal, &record.principal)
             && equals(&self.request.organisation, &record.organisation)
+            && self
+                .consents
+                .as_ref()
+                .is_none_or(|all| all.iter().any(|consent| is_under(consent, record)))
     }
 
     /// Adds the persons that the entry names to `shown`.

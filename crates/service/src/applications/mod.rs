@@ -10,15 +10,15 @@ pub(crate) mod timers;
 use banyan_domain::applications::{ApplicationId, Portal};
 use banyan_domain::law::policy::Denial;
 use banyan_domain::sharing::directory::EntryId;
-use banyan_domain::{CalendarDate, PersonVersion, Pin, Rejection, Role, Timestamp, View as _};
+use banyan_domain::{PersonVersion, Pin, Rejection, Role, View as _};
 use banyan_wire::errors::Code;
 use banyan_wire::v1::ErrorDetail;
 
+use crate::CallContext;
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::purposes::granted;
 use crate::pipeline::redaction::denied;
 use crate::registers::attachments::refused;
-use crate::{CallContext, Service};
 
 /// The part in which somebody calls.
 enum Caller {
@@ -106,11 +106,4 @@ fn holder(reading: &ReadSnapshot, pin: &str) -> Result<Option<PersonVersion>, Er
 
 fn parse_id(id: &str) -> Result<ApplicationId, ErrorDetail> {
     ApplicationId::parse(id).map_err(|fault| ErrorDetail::invalid_fields(&[fault.at("id")]))
-}
-
-/// An idle registry's own day may be behind.
-fn today(service: &Service, reading: &ReadSnapshot) -> CalendarDate {
-    reading
-        .day()
-        .max(CalendarDate::in_viet_nam(Timestamp(service.clock.now_ms())))
 }

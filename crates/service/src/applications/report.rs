@@ -8,7 +8,6 @@ use banyan_domain::{AreaCode, CalendarDate, CommandName, View};
 use banyan_wire::applications::figures_to_wire;
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::today;
 use crate::cluster::upgrade::check_enabled;
 use crate::pipeline::validation::Faults;
 use crate::statistics::{Precision, unit_in_force};
@@ -31,7 +30,7 @@ pub(crate) async fn get_application_report(
         .take("unit", unit_in_force(units, &request.unit))
         .flatten()
         .or(actor.role.area());
-    let today = today(service, &reading);
+    let today = service.reading_day(&reading);
     let day = match (request.year, request.month) {
         (0, 0) => None,
         (year, month) => {

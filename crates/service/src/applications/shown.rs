@@ -13,7 +13,7 @@ use banyan_wire::errors::Code;
 use banyan_wire::person::{date_to_wire, name_to_wire, pin_to_wire, place_to_wire};
 use banyan_wire::v1::{self, ErrorDetail};
 
-use super::{Caller, today};
+use super::Caller;
 use crate::pipeline::access_log::{Access, Purpose};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::registers::attachments::refused;
@@ -46,7 +46,7 @@ impl<'a> Viewer<'a> {
             persons: Vec::from_iter(caller.citizen().map(|citizen| citizen.person)),
             parties: Vec::new(),
             caller,
-            today: today(service, reading),
+            today: service.reading_day(reading),
         }
     }
 

@@ -41,6 +41,24 @@ fn homes(person: &PersonVersion, day: CalendarDate) -> Vec<&Place> {
     all.filter(|it| !it.is_empty()).collect()
 }
 
+/// Whether a parent may know where the child lives and was born.
+pub(crate) fn may_see_places(
+    view: &ReadView,
+    parent: &PersonVersion,
+    child: &PersonVersion,
+    day: CalendarDate,
+) -> Result<bool, ViewFault> {
+    for kind in banyan_document::KINDS
+        .iter()
+        .filter(|kind| matches!(kind.subject, Subject::Birth | Subject::Residence))
+    {
+        if withheld(view, kind, parent, child, day)?.is_some() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// Why a parent does not get this kind of document, if there is a reason.
 pub(super) fn withheld(
     view: &ReadView,

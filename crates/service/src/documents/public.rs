@@ -104,6 +104,7 @@ impl Service {
             organisation: None,
             office: None,
             reads_relatives: false,
+            has_signed_in: false,
             comparison: None,
             named_pin: None,
             freshness: VerifyDocumentRequest::default().row().freshness,

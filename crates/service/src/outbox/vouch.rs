@@ -277,6 +277,7 @@ impl Batch<'_> {
             organisation: None,
             office: None,
             reads_relatives: false,
+            has_signed_in: false,
             comparison: None,
             named_pin: None,
             freshness: crate::pipeline::operation::Freshness::Current,

@@ -128,6 +128,7 @@ impl Gate {
                 organisation: None,
                 office: None,
                 reads_relatives: false,
+                has_signed_in: false,
                 comparison: None,
                 named_pin: None,
                 freshness: row.freshness,

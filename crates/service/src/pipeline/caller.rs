@@ -59,6 +59,8 @@ pub struct CallContext {
     pub(crate) office: Option<Arc<str>>,
     /// See [`AsRelatives`](crate::access::relatives::AsRelatives).
     pub(crate) reads_relatives: bool,
+    /// See [`SignedIn`](crate::sharing::consent::SignedIn).
+    pub(crate) has_signed_in: bool,
     /// See [`Comparing`](super::comparison::Comparing).
     pub(crate) comparison: Option<Arc<Comparison>>,
     /// The PIN by which the request names its subject.

@@ -103,6 +103,20 @@ impl ServiceParts {
         }))
     }
 
+    /// Waits for every acknowledged write, unless the node is cut off or that takes too long.
+    pub(crate) async fn catch_up(&self, within: Duration) {
+        if !self.consensus.is_cut_off() {
+            let state = State(self);
+            drop(
+                Box::pin(
+                    self.consensus
+                        .open_reading(ReadLevel::Linearizable, within, &state),
+                )
+                .await,
+            );
+        }
+    }
+
     /// A snapshot that meets the call's freshness and the level that its caller stated.
     ///
     /// # Errors

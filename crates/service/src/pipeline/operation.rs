@@ -301,6 +301,7 @@ fn execute_routed(
         } else if actor.role == Role::Citizen {
             fill_office(&mut method, super::CITIZEN_OFFICE);
         }
+        crate::sharing::consent::require_sign_in(&context, &method)?;
         context.named_pin = subject_of(&method).and_then(|it| Pin::parse(it.0).ok());
         context.freshness = service.freshness_of(&context, &method)?;
         let is_agency_read =

@@ -1,8 +1,8 @@
 //! An agency's purposes: which it may state, and how long each hides a read from the citizen.
 
 use banyan_domain::sharing::directory::{
-    Details, DirectoryView as _, Entry, EntryId, EntryKind, EntryVersion, Purpose, Terms,
-    TokenAccount,
+    Details, DirectoryView as _, Entry, EntryId, EntryKind, EntryVersion, FeedGrant, Purpose,
+    Terms, TokenAccount,
 };
 use banyan_domain::{Role, VersionNumber, ViewFault};
 use banyan_storage::ReadView;
@@ -59,6 +59,7 @@ fn entry_for(
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Grant {
     pub(crate) id: EntryId,
+    pub(crate) version: VersionNumber,
     pub(crate) terms: Terms,
     purpose: Purpose,
 }
@@ -90,13 +91,34 @@ impl Grant {
 
     fn of_entry(it: EntryVersion) -> Option<Self> {
         match it.entry.details {
-            Details::Purpose(purpose) => Some(Self {
-                id: it.entry.id,
-                terms: it.terms,
-                purpose,
-            }),
+            Details::Purpose(purpose) => Some(
+                Self {
+                    id: it.entry.id,
+                    version: it.version,
+                    terms: it.terms,
+                    purpose,
+                }
+                .with_terms_of_consent(),
+            ),
             _ => None,
         }
+    }
+
+    /// A purpose that needs consent is a list of customers that the citizen sees and that expires,
+    /// whatever its entry says. Its feed reports at least the ends of listings.
+    fn with_terms_of_consent(mut self) -> Self {
+        if self.needs_consent() {
+            self.terms = self.terms.under_consent();
+            let purpose = &mut self.purpose;
+            (purpose.disclosure_delay_days, purpose.biometric_identify) = (0, false);
+            let daily_limit = purpose.daily_limit;
+            purpose.feed.get_or_insert_with(|| FeedGrant {
+                kinds: Default::default(),
+                area: None,
+                daily_limit,
+            });
+        }
+        self
     }
 
     /// How long after a read or a listing the citizen sees it.

@@ -181,10 +181,18 @@ impl Service {
         of: PlaceOf,
         place: &Place,
     ) -> Result<Option<CalendarDate>, ErrorDetail> {
-        let record = (PersonId(person.person_id), VersionNumber(person.version));
-        let view = self.view()?;
-        of.recorded_on(&*view, record, place)
-            .map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
+        let (id, view) = (PersonId(person.person_id), self.view()?);
+        let read = || {
+            let mut version = VersionNumber(person.version);
+            // The preview of a consent has the current values without their version.
+            if person.version == 0
+                && let Some(current) = view.version(id)?
+            {
+                version = current.version;
+            }
+            of.recorded_on(&*view, (id, version), place)
+        };
+        read().map_err(|fault| errors::view_detail(&self.stores.fault(), fault))
     }
 }
 

@@ -164,6 +164,7 @@ impl<S: Records> StateView<S> {
                 }
             }
             Change::Customers(change) => self.stage_customers(change, log_index, changes)?,
+            Change::SignIn(change) => self.stage_sign_in(change, changes)?,
             Change::Publish(message) => {
                 if let Some(name) = &message.topic
                     && let Some(head) = self.feed_head(Some(name))?
@@ -178,7 +179,7 @@ impl<S: Records> StateView<S> {
 
     /// Whether no subscription is ahead of its source, and each topic has its messages once.
     pub(super) fn feed_is_consistent(&self) -> Result<bool, ViewFault> {
-        let mut valid = true;
+        let mut valid = self.consents_are_consistent()?;
         for (at, it) in self.messages_under::<StoredSubscription>(&[SUBSCRIPTION])? {
             valid &= at == key(SUBSCRIPTION, it.name())
                 && self.feed_head(it.topic().as_ref())? >= Some(it.delivered);

@@ -7,9 +7,11 @@ use banyan_domain::{
     Event, EventKind, EventSequence, Mutation, PersonId, Timestamp, View as _, ViewFault,
 };
 use banyan_wire::record::feed::{CustomerChange, FeedName, ListingEnd, StoredListing};
+use banyan_wire::v1::ConsentState;
 use prost::Message as _;
 
 use super::batch::Changes;
+use super::consents::end_consent;
 use super::decide::stage;
 use super::feed::{key, put};
 use super::records::Records;
@@ -149,7 +151,9 @@ impl<S: Records> StateView<S> {
             put(changes, &listing_key(list, *person), &new);
         }
         for person in &change.remove {
-            match stored(person)? {
+            let mut listing = stored(person)?;
+            end_consent(listing.as_mut(), ConsentState::Removed, now, changes);
+            match listing {
                 Some(old) if old.refused => {}
                 Some(old) if delay > 0 => {
                     let removed = StoredListing {
@@ -162,6 +166,9 @@ impl<S: Records> StateView<S> {
                 }
                 _ => changes.delete(Family::Indexes, &listing_key(list, *person)),
             }
+        }
+        if Feature::Consent.is_on(self.features()?) {
+            self.stage_consents(&change.consents, changes)?;
         }
         if can_end {
             self.stage_ends(change, log_index, changes)?;
@@ -189,6 +196,11 @@ impl<S: Records> StateView<S> {
                 ..Default::default()
             });
             listing.refused |= end == ListingEnd::Citizen;
+            let state = match end {
+                ListingEnd::Citizen => ConsentState::Withdrawn,
+                _ => ConsentState::Expired,
+            };
+            end_consent(Some(&mut listing), state, change.time_ms, changes);
             if listing.is_in_force() {
                 let kept = record.merged_into().map(|it| self.version(it));
                 let known = kept.transpose()?.flatten().unwrap_or(record);
@@ -220,12 +232,12 @@ impl<S: Records> StateView<S> {
 }
 
 /// Returns an ended listing after its own predecessors.
-fn into_earlier(mut last: StoredListing) -> Vec<StoredListing> {
+pub(super) fn into_earlier(mut last: StoredListing) -> Vec<StoredListing> {
     let mut all = std::mem::take(&mut last.earlier);
     all.push(last);
     all.split_off(all.len().saturating_sub(EARLIER_MAX))
 }
 
-fn listing_key(list: &FeedName, person: u64) -> Vec<u8> {
+pub(super) fn listing_key(list: &FeedName, person: u64) -> Vec<u8> {
     [key(CUSTOMER, list), person.to_be_bytes().into()].concat()
 }

@@ -16,6 +16,7 @@ mod bulk;
 mod cache;
 pub(crate) mod changed;
 mod checkpoint;
+mod consents;
 mod core;
 mod decide;
 mod digest;

@@ -201,6 +201,7 @@ impl<S: Records> StateView<S> {
         }
         self.stage_skips(&skips, time, changes)?;
         if succession.drop_approvals {
+            self.drop_codes(changes)?;
             self.visit_directory(EntryKind::Officer, "", |officer| {
                 let key = DirectoryKey::Approvals(officer.entry.id);
                 stage(changes, &Mutation::SetDirectory(key, None), None);

@@ -376,6 +376,9 @@ codes! {
     ApplicationRefused 385 "BNY-0385" "APPLICATION_REFUSED" Rejection FailedPrecondition 409
         "a rule forbids this step of an online application"
         => "Read the application again, and follow the rule in the message.";
+    ConsentRefused 386 "BNY-0386" "CONSENT_REFUSED" Rejection FailedPrecondition 409
+        "the consent cannot be given, or the authorization code cannot be redeemed"
+        => "Follow the cause in the message, and start the sign-in again.";
     NotLeader 401 "BNY-0401" "NOT_LEADER" Unavailable Unavailable 503
         "this node is not the leader"
         => "Retry at the endpoint given in the error.";

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::applications::ApplicationChange;
+use super::consent::Consent;
 use super::data::Stay;
 use super::{AsOf, Data, date, timestamp, word};
 use crate::cards::given;
@@ -105,6 +106,9 @@ pub struct Listing {
     listed: Option<String>,
     /// Present if the purpose's listings expire.
     last_day: Option<String>,
+    /// Present if the purpose needs one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    consent: Option<Consent>,
 }
 
 impl Listing {
@@ -112,13 +116,17 @@ impl Listing {
         Self {
             listed: timestamp(it.listed_ms),
             last_day: it.last_day.as_ref().map(date),
+            consent: it.consent.clone().map(Consent::of),
         }
     }
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct Followers {
+    /// Without those that have a live consent.
     followers: Vec<Follower>,
+    /// Newest first: all that have not ended, and the latest 200 others.
+    consents: Vec<Consent>,
     as_of: Option<AsOf>,
 }
 
@@ -149,6 +157,7 @@ impl Followers {
         };
         Self {
             followers: all.followers.into_iter().map(follower).collect(),
+            consents: all.consents.into_iter().map(Consent::of).collect(),
             as_of: all.as_of.as_ref().map(AsOf::of),
         }
     }

@@ -5,7 +5,9 @@ pub use crate::internal_v1::succession::Prints;
 pub use crate::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredSubscription, StoredTopic, Succession, TopicMessage,
 };
-pub use crate::internal_v1::{ListingEnd, StoredListing};
+pub use crate::internal_v1::{
+    ListingEnd, SignInChange, StoredCode, StoredConsent, StoredListing, StoredTokenKey,
+};
 
 /// How many messages a topic keeps. It is part of the stored format.
 pub const TOPIC_MESSAGES: u64 = 256;

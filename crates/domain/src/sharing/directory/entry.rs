@@ -88,8 +88,8 @@ pub struct Officer {
 pub struct Purpose {
     /// The name that citizens see.
     pub title: Title,
-    /// The law that permits it.
-    pub legal_basis: Title,
+    /// The law that permits it. Without one, each citizen must consent.
+    pub legal_basis: Option<Title>,
     /// Fields that are returned in full.
     pub released: BTreeSet<SharedField>,
     /// Fields that can only be checked.
@@ -108,6 +108,14 @@ pub struct Purpose {
     pub biometric_verify: bool,
     /// Fingerprints can be searched for, with a case number and a second officer.
     pub biometric_identify: bool,
+}
+
+impl Purpose {
+    /// Whether it reaches only citizens who have consented.
+    #[must_use]
+    pub const fn needs_consent(&self) -> bool {
+        self.legal_basis.is_none()
+    }
 }
 
 /// The part of an entry that depends on its kind.
@@ -200,11 +208,36 @@ pub struct Terms {
     pub max_staleness_seconds: Option<u32>,
     /// A trusted portal files and answers applications for citizens whom it has signed in.
     pub files_applications: bool,
+    /// The agency may record a consent by the number of its form.
+    pub paper_consent: bool,
+    /// The `acr` values of the sign-ins with which a citizen may consent.
+    pub assurance: BTreeSet<AsciiCode<255>>,
+    /// Where an agency's account gets authorization codes.
+    pub redirect_uris: BTreeSet<AsciiCode<500>>,
+    /// The public keys of that account's client assertions, each as a JSON Web Key.
+    pub client_keys: BTreeSet<AsciiCode<1500>>,
 }
 
 impl Terms {
     /// How old the data behind an answer that vouches may be, unless another bound is set.
     pub const DEFAULT_STALENESS_SECONDS: u32 = 30;
+    const CONSENT_DAYS: u16 = 365;
+    /// How long a node that is cut off may go on reading under a consent that was withdrawn.
+    const CONSENT_STALENESS_SECONDS: u32 = 5;
+
+    /// These terms as they apply to a purpose that needs consent.
+    #[must_use]
+    pub fn under_consent(self) -> Self {
+        Self {
+            customers_only: true,
+            files_applications: false,
+            listing_days: self.listing_days.or(Some(Self::CONSENT_DAYS)),
+            max_staleness_seconds: self
+                .max_staleness_seconds
+                .or(Some(Self::CONSENT_STALENESS_SECONDS)),
+            ..self
+        }
+    }
 
     /// These terms without what the later ones in `other` forbid.
     #[must_use]
@@ -215,6 +248,10 @@ impl Terms {
             by_cmnd: self.by_cmnd && other.by_cmnd,
             files_applications: self.files_applications && other.files_applications,
             fold_names: self.fold_names && other.fold_names,
+            paper_consent: self.paper_consent && other.paper_consent,
+            assurance: &self.assurance & &other.assurance,
+            redirect_uris: &self.redirect_uris & &other.redirect_uris,
+            client_keys: &self.client_keys & &other.client_keys,
             customers_only: self.customers_only || other.customers_only,
             listing_days: self
                 .listing_days
@@ -244,6 +281,18 @@ pub struct DirectoryChange {
 }
 
 impl DirectoryChange {
+    /// Whether the change has a setting for consent or for signing in with Banyan.
+    pub(crate) fn concerns_consent(&self, terms: Option<&Terms>) -> bool {
+        let is_set = |terms: &Terms| {
+            terms.paper_consent
+                || !(terms.assurance.is_empty()
+                    && terms.redirect_uris.is_empty()
+                    && terms.client_keys.is_empty())
+        };
+        terms.is_some_and(is_set)
+            || matches!(&self.entry.details, Details::Purpose(purpose) if purpose.needs_consent())
+    }
+
     /// Whether the change lets a purpose file applications or follow them.
     pub(crate) fn serves_portals(&self, terms: Option<&Terms>) -> bool {
         let follows = |purpose: &Purpose| {

@@ -23,6 +23,7 @@ impl Purpose {
         let checkable = &old.released | &old.verified;
         let is_hidden_longer = self.disclosure_delay_days > old.disclosure_delay_days;
         names([
+            ("legal_basis", old.needs_consent() && !self.needs_consent()),
             ("released", !self.released.is_subset(&old.released)),
             ("verified", !self.verified.is_subset(&checkable)),
             (
@@ -52,6 +53,7 @@ impl Purpose {
         let checkable = &(&self.released | &self.verified) & &(&other.released | &other.verified);
         self.verified = &(&self.verified | &other.verified) & &checkable;
         self.released = &self.released & &other.released;
+        self.legal_basis.take_if(|_| other.needs_consent());
         self.identity_required |= other.identity_required;
         self.daily_limit = self.daily_limit.min(other.daily_limit);
         self.miss_limit = self.miss_limit.min(other.miss_limit);
@@ -87,6 +89,8 @@ impl Terms {
             ("customers_only", self.customers_only != both.customers_only),
             ("listing_days", self.listing_days != both.listing_days),
             ("max_staleness_seconds", is_staler),
+            ("paper_consent", self.paper_consent != both.paper_consent),
+            ("assurance", self.assurance != both.assurance),
             (
                 "files_applications",
                 self.files_applications != both.files_applications,

@@ -39,7 +39,7 @@ pub(crate) async fn verify_biometrics(
     let admit = |wanted| service.charge(context, &reading, &purpose, wanted);
     admit(Used::default()).await?;
     let probe = biometrics::probe(&request.images).await?;
-    let (holder, found) = identity.find(&reading, &purpose)?;
+    let (holder, found) = identity.find(service, context, &reading, &purpose)?;
     let mut access = Access::new(METHOD, stated, holder);
     let Some(person) = unless_refused(&reading, context, &purpose, found)? else {
         admit(Used::query(false)).await?;

@@ -222,10 +222,12 @@ impl Service {
         let today = CalendarDate::in_viet_nam(Timestamp(self.clock.now_ms()));
         let is_allowed = self.read_local(|view| match holder(view, asked)? {
             Some(id) if id == own => Ok(true),
-            Some(id) if matches!(method, Method::IssueDocument(_)) => match view.version(id)? {
-                Some(child) => Ok(as_parent(view, actor, &child, today)?.is_some()),
-                None => Ok(false),
-            },
+            Some(id) if matches!(method, Method::IssueDocument(_) | Method::ListFollowers(_)) => {
+                match view.version(id)? {
+                    Some(child) => Ok(as_parent(view, actor, &child, today)?.is_some()),
+                    None => Ok(false),
+                }
+            }
             _ => Ok(false),
         })?;
         if !is_allowed {

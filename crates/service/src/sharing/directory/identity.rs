@@ -14,6 +14,8 @@ use banyan_wire::v1::{self, ErrorDetail};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::purposes::Grant;
 use crate::pipeline::validation::{Faults, incomplete};
+use crate::sharing::consent::gate::Gate;
+use crate::sharing::feed::listings::list_of;
 use crate::{CallContext, Service};
 
 pub(crate) struct Identity {
@@ -82,8 +84,13 @@ impl Identity {
         }
     }
 
+    /// Whether it has a name and a birth date.
+    pub(crate) const fn is_complete(&self) -> bool {
+        self.name.is_some() && self.born.is_some()
+    }
+
     pub(crate) fn require_complete(&self, purpose: &Grant) -> Result<(), ErrorDetail> {
-        if purpose.identity_required && (self.name.is_none() || self.born.is_none()) {
+        if purpose.identity_required && !self.is_complete() {
             return Err(incomplete(
                 "this purpose requires PIN, name and birth date together",
             ));
@@ -91,9 +98,36 @@ impl Identity {
         Ok(())
     }
 
-    /// Returns the number's holder for the access log, and the record if it matches and is not
-    /// withdrawn.
+    /// Returns the number's holder for the access log, and the record if the caller may read it. A
+    /// person without the consent that the purpose needs is not found.
     pub(crate) fn find(
+        &self,
+        service: &Service,
+        context: &CallContext,
+        reading: &ReadSnapshot,
+        purpose: &Grant,
+    ) -> Result<(Vec<PersonId>, Option<PersonVersion>), ErrorDetail> {
+        let (holder, mut found) = self.find_to_list(reading, purpose)?;
+        if purpose.needs_consent()
+            && let (Some(person), Some(list)) = (&found, list_of(context, purpose))
+        {
+            let today = service.reading_day(reading);
+            let consent = reading.read(|view| {
+                Gate {
+                    view,
+                    purpose,
+                    today,
+                }
+                .live(&list, person)
+            })?;
+            found.take_if(|_| consent.is_none());
+        }
+        Ok((holder, found))
+    }
+
+    /// The same without asking for consent: the record if it matches and is not withdrawn. Only
+    /// making a listing may use this.
+    pub(crate) fn find_to_list(
         &self,
         reading: &ReadSnapshot,
         purpose: &Grant,

@@ -62,7 +62,7 @@ pub(crate) async fn query_person(
     let Some(purpose) = purpose else {
         return Err(forbid(service, context, METHOD, (&request.pin, &request.purpose)).await);
     };
-    let (holder, found) = identity.find(&reading, &purpose)?;
+    let (holder, found) = identity.find(service, context, &reading, &purpose)?;
     let mut access = Access::new(METHOD, stated, holder);
     access.checked = identity.checked();
     service

@@ -1,6 +1,8 @@
 //! An agency's changes to its list of customers. Each row has its own result.
 
-use std::collections::BTreeSet;
+mod paper;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use banyan_domain::engine::Feature;
 use banyan_domain::law::policy::is_at_home;
@@ -11,7 +13,9 @@ use banyan_domain::{
     CalendarDate, EventKind, LifeStatus, PersonId, PersonVersion, Pin, Text, Timestamp, View,
 };
 use banyan_wire::errors::Code;
-use banyan_wire::internal_v1::{CustomerChange, FeedName, StoredListing, feed_update::Change};
+use banyan_wire::internal_v1::{
+    CustomerChange, FeedName, StoredConsent, StoredListing, feed_update::Change,
+};
 use banyan_wire::v1::{self, CustomerResult, ErrorDetail};
 use futures::future::try_join_all;
 
@@ -50,11 +54,15 @@ pub(crate) async fn change_customers(
         now: Timestamp(reading.as_of().commit_time_ms.max(service.clock.now_ms())),
         add: BTreeSet::new(),
         remove: BTreeSet::new(),
+        consents: BTreeMap::new(),
         accesses: Vec::new(),
     };
     let (mut added, mut removed) = (Vec::new(), Vec::new());
-    for row in rows {
+    for (row, sent) in rows.into_iter().zip(&request.add) {
         added.push(match row {
+            Ok(identity) if batch.purpose.needs_consent() || !sent.consent_form.is_empty() => {
+                batch.add_on_paper(&identity, &sent.consent_form).await?
+            }
             Ok(identity) => batch.add(&identity).await?,
             Err(error) => Err(("invalid", error)),
         });
@@ -139,6 +147,8 @@ struct Batch<'a> {
     now: Timestamp,
     add: BTreeSet<PersonId>,
     remove: BTreeSet<PersonId>,
+    /// New paper consents, which take the place of `add` under a purpose that needs consent.
+    consents: BTreeMap<PersonId, StoredConsent>,
     accesses: Vec<Access>,
 }
 
@@ -164,7 +174,7 @@ impl Batch<'_> {
         if let Err(error) = identity.require_complete(&self.purpose) {
             return Ok(Err(("invalid", error)));
         }
-        let (holder, person) = identity.find(self.reading, &self.purpose)?;
+        let (holder, person) = identity.find_to_list(self.reading, &self.purpose)?;
         let person = person.map_or_else(|| self.listed_as(identity), |it| Ok(Some(it)))?;
         let found = person.as_ref().zip(identity.pin.as_ref());
         let (record, outcome) = match found {
@@ -286,7 +296,8 @@ impl Batch<'_> {
         let mut listed = Vec::new();
         for record in holder.iter().flat_map(PersonVersion::all_records) {
             let is_listed = self.listing(record)?.is_some_and(|it| it.is_in_force());
-            listed.extend((self.add.remove(&record) || is_listed).then_some(record));
+            let is_new = self.add.remove(&record) | self.consents.remove(&record).is_some();
+            listed.extend((is_new || is_listed).then_some(record));
         }
         if listed.is_empty() {
             return Ok(Tried::of("not_listed", false));
@@ -313,13 +324,23 @@ impl Batch<'_> {
                 });
                 change.add.extend((!is_done).then_some(record.get()));
             }
+            for (record, new) in &self.consents {
+                let is_done = view.consent(*record, &new.consent().id)?.is_some()
+                    || view
+                        .listing(&self.list, *record)?
+                        .is_some_and(|listing| listing.refused);
+                change.consents.extend((!is_done).then(|| new.clone()));
+            }
             for record in &self.remove {
                 let is_listed = view.customer(&self.list, *record)?.is_some();
                 change.remove.extend(is_listed.then_some(record.get()));
             }
             Ok(())
         })?;
-        Ok((change.add.len() + change.remove.len() > 0).then_some(Change::Customers(change)))
+        Ok(
+            (change.add.len() + change.remove.len() + change.consents.len() > 0)
+                .then_some(Change::Customers(change)),
+        )
     }
 }
 

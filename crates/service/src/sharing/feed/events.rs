@@ -80,6 +80,7 @@ pub(super) fn with_reader<T>(
     let (cache, edition) = (&service.feed.cache, edition_of(reading.units()?));
     reading.read(|view| {
         read(&Reader {
+            today: service.reading_day(reading),
             view,
             cache,
             scope,

@@ -1,9 +1,10 @@
 //! Who has a person on a list of customers, and the citizen's say in it.
 
+use std::cmp::Reverse;
+
 use banyan_domain::engine::Feature;
-use banyan_domain::law::policy::Denial;
 use banyan_domain::sharing::directory::{Details, EntryKind};
-use banyan_domain::{PersonVersion, View, ViewFault};
+use banyan_domain::{CalendarDate, PersonVersion, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
@@ -16,11 +17,14 @@ use crate::cluster::upgrade::require_level;
 use crate::pipeline::access_log::{Access, Logged};
 use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::purposes::{Grant, current, grants};
-use crate::pipeline::redaction::denied;
 use crate::pipeline::validation::{Faults, incomplete};
+use crate::sharing::consent::gate::Gate;
+use crate::sharing::consent::give::Subject;
 use crate::sharing::directory::query::labels;
 use crate::sharing::directory::waiting::list_terms;
 use crate::{CallContext, Service};
+
+const ENDED_MAX: usize = 200;
 
 pub(crate) async fn list_followers(
     service: &Service,
@@ -34,8 +38,13 @@ pub(crate) async fn list_followers(
     let reading = service
         .open_reading(context, request.consistency.as_ref())
         .await?;
+    let mut is_for_child = false;
     let person = match (citizen, asked) {
-        (Some(own), _) => reading.read(|view| view.version(own))?,
+        (Some(_), _) => {
+            let subject = Subject::of(&reading, context, &request.pin)?;
+            is_for_child = subject.parent.is_some();
+            Some(subject.person)
+        }
         (None, Some(asked)) => reading.read(|view| view.get_by(&asked))?,
         (None, None) => return Err(incomplete("a pin is required")),
     };
@@ -48,32 +57,79 @@ pub(crate) async fn list_followers(
         service.disclose(context, reading, access, drop).await?;
         return Err(not_found());
     };
-    let now_ms = citizen.map(|_| service.clock.now_ms());
+    let (now_ms, today) = (
+        citizen.map(|_| service.clock.now_ms()),
+        service.reading_day(&reading),
+    );
     let read = || {
         reading.read(|view| {
             let mut found = Vec::new();
             for list in view.customer_lists()? {
                 if let Some(it) = follower(view, &list, &person, now_ms)?
-                    && is_in_use(view, &list)?
+                    && !is_for_child
+                    && is_in_use(view, &list, &it)?
                 {
                     found.push(it);
                 }
             }
-            Ok(found)
+            Ok((found, consents(service, view, &person, today)?))
         })
     };
-    let followers = service.read_apart(context, read).await?;
-    let response = |as_of| v1::ListFollowersResponse { followers, as_of };
+    let (followers, consents) = service.read_apart(context, read).await?;
+    let response = |as_of| v1::ListFollowersResponse {
+        followers,
+        consents,
+        as_of,
+    };
     service.disclose(context, reading, access, response).await
 }
 
-/// Whether a list still decides whose events its organisation gets.
-fn is_in_use(view: &ReadView, list: &FeedName) -> Result<bool, ViewFault> {
+/// A person's consents, newest first: all that have no recorded end, and the latest of the others.
+fn consents(
+    service: &Service,
+    view: &ReadView,
+    person: &PersonVersion,
+    today: CalendarDate,
+) -> Result<Vec<v1::Consent>, ViewFault> {
+    let mut all = Vec::new();
+    for record in person.all_records() {
+        all.extend(view.consents(record)?);
+    }
+    all.sort_by_key(|stored| Reverse(stored.consent().given_ms));
+    let (mut shown, mut ended) = (Vec::new(), 0);
+    for stored in all {
+        let has_ended = stored.consent().ended_ms != 0;
+        ended += usize::from(has_ended);
+        if (!has_ended || ended <= ENDED_MAX)
+            && let Some(purpose) = Grant::of(view, &stored.consent().purpose)?
+        {
+            let consent = Gate {
+                view,
+                purpose: &purpose,
+                today,
+            }
+            .show(&stored)?;
+            let title = service.directory_title(EntryKind::Organisation, &consent.organisation);
+            shown.push(v1::Consent {
+                organisation_title: title.unwrap_or_default(),
+                ..consent
+            });
+        }
+    }
+    Ok(shown)
+}
+
+/// Whether a list still decides whose events its organisation gets. A consent is shown by itself,
+/// and its withdrawal matters here only if it keeps out a paper consent.
+fn is_in_use(view: &ReadView, list: &FeedName, follower: &v1::Follower) -> Result<bool, ViewFault> {
     let granted = grants(view, &list.organisation)?;
     let purpose = Grant::of(view, &list.id)?;
     let Some(purpose) = purpose.filter(|it| granted.contains(&it.id)) else {
         return Ok(false);
     };
+    if purpose.needs_consent() {
+        return Ok(follower.listing.is_none() && purpose.terms.paper_consent);
+    }
     Ok(purpose.terms.customers_only
         || list_terms(view, &list.organisation, &purpose)?.customers_only)
 }
@@ -136,8 +192,6 @@ pub(crate) async fn change_follower(
     context: &CallContext,
     request: &v1::ChangeFollowerRequest,
 ) -> Result<v1::ChangeFollowerResponse, ErrorDetail> {
-    let actor = context.actor();
-    let own = actor.citizen().ok_or_else(|| denied(actor, Denial::Role))?;
     let mut faults = Faults::default();
     faults.take("organisation", entry_id(&request.organisation));
     faults.take("purpose", entry_id(&request.purpose));
@@ -153,9 +207,15 @@ pub(crate) async fn change_follower(
     require_level(service, context, Feature::ListingsEnd.level()).await?;
     let plan = |reading: &ReadSnapshot| {
         let now_ms = service.clock.now_ms();
-        let person = reading
-            .read(|view| view.version(own))?
-            .ok_or_else(not_found)?;
+        let Subject { person, parent } = Subject::of(reading, context, &request.pin)?;
+        // A parent acts only on consents, and learns nothing of the child's other listings.
+        if parent.is_some()
+            && !reading
+                .read(|view| Grant::of(view, &list.id))?
+                .is_some_and(|purpose| purpose.needs_consent())
+        {
+            return Ok(None);
+        }
         // A hidden listing gets the same answer as none.
         let Some(seen) = reading.read(|view| follower(view, &list, &person, Some(now_ms)))? else {
             return Ok(None);

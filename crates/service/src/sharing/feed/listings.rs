@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banyan_domain::engine::Feature;
 use banyan_domain::sharing::EventLog as _;
+use banyan_domain::sharing::directory::Details;
 use banyan_domain::sharing::drafts::{DraftView as _, default_alias, record_of_alias};
 use banyan_domain::values::{Fault, reasons};
 use banyan_domain::{
@@ -28,6 +29,7 @@ use crate::pipeline::consistency::ReadSnapshot;
 use crate::pipeline::errors;
 use crate::pipeline::purposes::{Grant, granted};
 use crate::pipeline::validation::Faults;
+use crate::sharing::consent::gate::{self, Gate};
 use crate::sharing::directory::waiting::list_terms;
 use crate::{CallContext, Service};
 
@@ -42,6 +44,7 @@ pub(crate) fn require_period(service: &Service, envelope: &Envelope) -> Result<(
     if let Command::DirectoryWithTerms(change, terms) = &envelope.command
         && terms.customers_only
         && terms.listing_days.is_none()
+        && !matches!(&change.entry.details, Details::Purpose(purpose) if purpose.needs_consent())
         && !change.entry.suspended
         && Feature::ListingsEnd.is_on(service.read_local(|view| view.features())?)
     {
@@ -51,7 +54,7 @@ pub(crate) fn require_period(service: &Service, envelope: &Envelope) -> Result<(
     Ok(())
 }
 
-pub(super) fn list_of(context: &CallContext, purpose: &Grant) -> Option<FeedName> {
+pub(crate) fn list_of(context: &CallContext, purpose: &Grant) -> Option<FeedName> {
     purpose.terms.customers_only.then(|| FeedName {
         organisation: context.organisation().into(),
         id: purpose.id.as_str().into(),
@@ -79,7 +82,10 @@ pub(crate) fn unless_refused(
     purpose: &Grant,
     found: Option<PersonVersion>,
 ) -> Result<Option<PersonVersion>, ErrorDetail> {
-    if let (Some(list), Some(person)) = (list_of(context, purpose), &found) {
+    // The gate has already asked that of a purpose that needs consent.
+    if !purpose.needs_consent()
+        && let (Some(list), Some(person)) = (list_of(context, purpose), &found)
+    {
         for record in person.all_records() {
             let listing = reading.read(|view| view.listing(&list, record))?;
             if listing.is_some_and(|it| it.refused) {
@@ -173,7 +179,10 @@ impl Term {
         Ok(Self {
             listed,
             renewed,
-            last_day: days.map(|it| CalendarDate::in_viet_nam(renewed).days_later(it)),
+            last_day: match listing.consent.as_ref().filter(|_| purpose.needs_consent()) {
+                Some(stored) => gate::last_day(stored.consent(), purpose),
+                None => days.map(|it| CalendarDate::in_viet_nam(renewed).days_later(it)),
+            },
         })
     }
 
@@ -181,6 +190,7 @@ impl Term {
         v1::Listing {
             listed_ms: self.listed.get(),
             last_day: self.last_day.map(date_to_wire),
+            consent: None,
         }
     }
 }
@@ -204,7 +214,10 @@ pub(crate) async fn list_customers(
     };
     // The auditor's read would show the citizen a listing that is still hidden.
     let delay_ms = Some(purpose.delay_ms()).filter(|it| !is_agency && *it > 0);
-    let counters = reading.read(|view| view.counters())?;
+    let (counters, today) = (
+        reading.read(|view| view.counters())?,
+        service.reading_day(&reading),
+    );
     let from = match request.cursor.as_str() {
         "" => PersonId(0),
         cursor => record_of_alias(&counters, cursor).ok_or_else(|| {
@@ -231,9 +244,20 @@ pub(crate) async fn list_customers(
                     && !persons.contains(&person.person)
                 {
                     let listing = view.listing(&list, record)?.unwrap_or_default();
+                    let mut shown = Term::of(view, &listing, &purpose)?.to_wire();
+                    if purpose.needs_consent() {
+                        let gate = Gate {
+                            view,
+                            purpose: &purpose,
+                            today,
+                        };
+                        let Some(live) = gate.live(&list, &person)? else {
+                            continue;
+                        };
+                        shown.consent = Some(gate.show(&live)?);
+                    }
                     page.pins.push(pin.as_str().to_owned());
-                    page.listings
-                        .push(Term::of(view, &listing, &purpose)?.to_wire());
+                    page.listings.push(shown);
                     persons.push(person.person);
                 }
             }
@@ -334,9 +358,20 @@ async fn expire_page(
     let (next, revision) = service.read_local(|view| {
         let listings = view.listings(list, from, PAGE + 1)?;
         for (record, it) in listings.iter().take(PAGE).filter(|it| it.1.is_in_force()) {
-            let has_expired = Term::of(view, it, purpose)?
-                .last_day
-                .is_some_and(|it| it < today);
+            let has_expired = match it.consent.as_ref().filter(|_| purpose.needs_consent()) {
+                Some(stored) => {
+                    Gate {
+                        view,
+                        purpose,
+                        today,
+                    }
+                    .state(stored)?
+                        == v1::ConsentState::Expired
+                }
+                None => Term::of(view, it, purpose)?
+                    .last_day
+                    .is_some_and(|it| it < today),
+            };
             expire.extend(has_expired.then_some(record.get()));
         }
         Ok((listings.get(PAGE).map(|it| it.0), view.feed_revision()?))

@@ -18,7 +18,7 @@ mod page;
 pub(crate) mod status;
 pub(crate) mod subscriptions;
 pub(crate) mod topics;
-mod update;
+pub(crate) mod update;
 mod webhooks;
 mod worker;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use banyan_domain::applications::{ApplicationView as _, Portal};
 use banyan_domain::engine::Feature;
 use banyan_domain::person::read;
+use banyan_domain::registers::kept_record;
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::sharing::drafts::DraftView as _;
 use banyan_domain::sharing::{EventLog as _, Notice, Step, Subscriber};
@@ -21,6 +22,7 @@ use tokio::time::Instant;
 use super::cursor::{Position, edition_at, settled};
 use super::filter::Scope;
 use super::listings::followed_records;
+use crate::sharing::consent::gate::Gate;
 use crate::sharing::directory::query::{relatives, release};
 
 const CHUNK: usize = 64;
@@ -105,6 +107,8 @@ pub(super) struct Reader<'a> {
     pub(super) scope: &'a Scope,
     /// The number of reforms that are in force today.
     pub(super) edition: u32,
+    /// The day on which consents are judged.
+    pub(super) today: CalendarDate,
 }
 
 impl Reader<'_> {
@@ -148,7 +152,13 @@ impl Reader<'_> {
         let is_listed = |person, sequence| {
             let list = self.scope.customers.as_ref();
             let listing = list.map_or(Ok(None), |it| self.view.listing(it, person))?;
-            Ok(listing.is_some_and(|it| it.covers(sequence)))
+            match listing {
+                // Only a live consent counts, so its end drops what was not yet delivered.
+                Some(listing) if self.scope.purpose.needs_consent() => {
+                    Ok(listing.after < sequence && self.gate().admits(&listing)?)
+                }
+                listing => Ok(listing.is_some_and(|it| it.covers(sequence))),
+            }
         };
         let subscriber = Subscriber {
             view: self.view,
@@ -172,6 +182,27 @@ impl Reader<'_> {
         };
         heard.map_or(Ok(None), |(step, notice, cause)| {
             self.show(&step, notice, cause, (source, before))
+        })
+    }
+
+    fn gate(&self) -> Gate<'_> {
+        Gate {
+            view: self.view,
+            purpose: &self.scope.purpose,
+            today: self.today,
+        }
+    }
+
+    /// Whether a record's person has the consent that the purpose needs. A merge or a parting since
+    /// the event may have changed who that person is.
+    fn may_release(&self, record: PersonId) -> Read<bool> {
+        let list = self.scope.customers.as_ref();
+        let Some(list) = list.filter(|_| self.scope.purpose.needs_consent()) else {
+            return Ok(true);
+        };
+        let person = kept_record(self.view, record)?;
+        person.map_or(Ok(false), |person| {
+            Ok(self.gate().live(list, &person)?.is_some())
         })
     }
 
@@ -361,6 +392,9 @@ impl Reader<'_> {
         let Some(notice) = notice else {
             return Ok(None);
         };
+        if (notice.has_data || notice.has_life_status) && !self.may_release(person)? {
+            return Ok(None);
+        }
         let (mut at, mut time) = (before, step.event.time);
         let event = match source {
             Source::Event(event) => Some(event),

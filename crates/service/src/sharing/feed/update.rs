@@ -13,13 +13,13 @@ use crate::pipeline::errors;
 use crate::{CallContext, Service};
 
 /// The change that a request still needs, if any.
-pub(super) type Plan = Result<Option<Change>, ErrorDetail>;
+pub(crate) type Plan = Result<Option<Change>, ErrorDetail>;
 
 pub(super) fn refused(text: impl Into<String>) -> ErrorDetail {
     ErrorDetail::new(Code::SubscriptionRefused, text.into())
 }
 
-pub(super) async fn open_at_leader(
+pub(crate) async fn open_at_leader(
     service: &Service,
     context: &CallContext,
 ) -> Result<ReadSnapshot, ErrorDetail> {
@@ -32,7 +32,7 @@ pub(super) async fn open_at_leader(
 
 /// Records the request in the access log, and proposes the plan until it needs no change. Returns
 /// the final state and whether anything was proposed.
-pub(super) async fn commit(
+pub(crate) async fn commit(
     service: &Service,
     context: &CallContext,
     (method, subject): (&'static str, &str),

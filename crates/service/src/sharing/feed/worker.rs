@@ -495,6 +495,7 @@ impl Worker {
             forwarded: false,
             office: None,
             reads_relatives: false,
+            has_signed_in: false,
             comparison: None,
             named_pin: None,
             freshness: crate::pipeline::operation::Freshness::Vouches,

@@ -124,6 +124,12 @@ tags! {
     pub(crate) MESSAGE = 0x7b;
     /// Tag of an agency's customer.
     pub(crate) CUSTOMER = 0x7c;
+    /// Tag of the evidence of a consent.
+    pub(crate) CONSENT = 0x7d;
+    /// Tag of an authorization code or a used client assertion.
+    pub(crate) CODE = 0x7e;
+    /// Tag of a public key for ID tokens.
+    pub(crate) TOKEN_KEY = 0x7f;
     /// Tag of a current draft.
     pub(crate) DRAFT = 0x80;
     /// Tag of a replaced draft.
