@@ -17,6 +17,7 @@ pub(crate) const GROUPS: &[&Group] = &[
     &crate::attachments::GROUP,
     &crate::cards::GROUP,
     &crate::portal::GROUP,
+    &crate::consent::GROUP,
     &crate::documents::GROUP,
     &crate::reports::GROUP,
     &crate::audit::GROUP,

@@ -52,7 +52,7 @@ impl Language {
             .find_map(|pair| Self::from_tag(pair.strip_prefix("lang=")?))
     }
 
-    fn from_tag(tag: &str) -> Option<Self> {
+    pub(crate) fn from_tag(tag: &str) -> Option<Self> {
         [Self::English, Self::Vietnamese]
             .into_iter()
             .find(|language| language.tag() == tag)
@@ -62,6 +62,13 @@ impl Language {
         match self {
             Self::English => "en",
             Self::Vietnamese => "vi",
+        }
+    }
+
+    pub(crate) const fn other(self) -> Self {
+        match self {
+            Self::English => Self::Vietnamese,
+            Self::Vietnamese => Self::English,
         }
     }
 

@@ -129,10 +129,7 @@ fn freshness(page: &Page, as_of: &AsOf) -> String {
 }
 
 fn language_switch(page: &Page) -> Html {
-    let other = match page.language {
-        Language::English => Language::Vietnamese,
-        Language::Vietnamese => Language::English,
-    };
+    let other = page.language.other();
     let address = ui::with_query(&page.visit.address(), &format!("lang={}", other.tag()));
     // The address of a page that was not found can be anything.
     let address = if ui::is_console_path(&address) {

@@ -9,6 +9,7 @@ mod attachments;
 mod audit;
 mod cards;
 mod cluster;
+mod consent;
 mod counter;
 #[cfg(test)]
 mod coverage;

@@ -226,6 +226,18 @@ fn section(
     rows
 }
 
+/// One field that a purpose can release.
+pub(crate) fn field(page: &Page, person: &v1::PersonVersion, info: &FieldInfo) -> String {
+    let mut data = person.data.clone().unwrap_or_default();
+    value(
+        page,
+        person,
+        info,
+        slot(&mut data, info.field),
+        Naming::Both,
+    )
+}
+
 fn value(
     page: &Page,
     person: &v1::PersonVersion,

@@ -3,6 +3,7 @@
 //! A page receives its caller as an `Arc<Authenticated>` extension. Forms carry no CSRF token: every
 //! request other than GET and HEAD must come with this host's `Origin`, which any node can check.
 
+mod authorize;
 mod sign_in;
 mod store;
 
@@ -27,7 +28,9 @@ use banyan_wire::unsent::carrying;
 use banyan_wire::v1::WhoAmIRequest;
 use tower::ServiceExt as _;
 
+use crate::consent;
 use crate::input::FORM_BYTES_MAX;
+use authorize::Authorizations;
 use sign_in::SignIn;
 
 const UPLOAD_BYTES_MAX: usize = 32 << 20;
@@ -37,13 +40,22 @@ const CITIZEN_UPLOAD_BYTES_MAX: usize = attachments::BYTES_MAX + FORM_BYTES_MAX;
 const UPLOADS_MAX: usize = 8;
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 
+macro_rules! policy {
+    ($forms:literal) => {
+        concat!(
+            "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; ",
+            "img-src 'self' data:; connect-src 'self'; ",
+            $forms,
+            "base-uri 'none'; frame-ancestors 'none'"
+        )
+    };
+}
+
+/// Browsers apply `form-action` to every redirect that follows a form, also to an agency's own.
+const CONSENT_POLICY: &str = policy!("");
+
 const SECURITY_HEADERS: [(&str, &str); 5] = [
-    (
-        "content-security-policy",
-        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; \
-         img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; \
-         frame-ancestors 'none'",
-    ),
+    ("content-security-policy", policy!("form-action 'self'; ")),
     // With `no-referrer`, browsers would send `Origin: null` with forms.
     ("referrer-policy", "same-origin"),
     ("x-content-type-options", "nosniff"),
@@ -52,7 +64,7 @@ const SECURITY_HEADERS: [(&str, &str); 5] = [
 ];
 
 /// A page for a visitor who is not let in: its status and the key of its message.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 struct Notice(StatusCode, &'static str);
 
 const WELCOME: Notice = Notice(StatusCode::UNAUTHORIZED, "session.welcome");
@@ -76,6 +88,7 @@ pub struct Console {
     service: Service,
     gate: Arc<Gate>,
     sign_in: SignIn,
+    authorizations: Authorizations,
     /// Those of officers, and those of citizens, who must not crowd them out.
     uploads: [ConcurrencyLimiter; 2],
 }
@@ -93,6 +106,7 @@ impl Console {
             pages: crate::pages(service.clone(), Arc::clone(&gate))
                 .layer(DefaultBodyLimit::disable()),
             sign_in: SignIn::new(service.clone(), providers, idle_timeout),
+            authorizations: Authorizations::new(),
             uploads: [UPLOADS_MAX; 2].map(ConcurrencyLimiter::new),
             service,
             gate,
@@ -123,6 +137,8 @@ impl Console {
             let direct =
                 direct.filter(|caller| self.service.clock.now_ms() / 1000 <= caller.not_after);
             let (headers, cacheable) = (request.headers().clone(), is_asset(&request));
+            let asks_consent =
+                [consent::PATH, consent::ANSWER_PATH].contains(&request.uri().path());
             let address = request.uri().path_and_query().map(ToString::to_string);
             let address = address.filter(|it| crate::ui::is_console_path(it));
             let is_form =
@@ -141,6 +157,10 @@ impl Console {
             for (name, value) in SECURITY_HEADERS {
                 headers.insert(name, HeaderValue::from_static(value));
             }
+            if asks_consent {
+                let policy = HeaderValue::from_static(CONSENT_POLICY);
+                headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+            }
             if !cacheable {
                 headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
             }
@@ -158,6 +178,9 @@ impl Console {
         if uri.path().starts_with(crate::documents::public::PATH) {
             return Ok(crate::documents::public::respond(&self.service, request).await);
         }
+        if method == Method::POST && uri.path() == consent::PATH {
+            return self.authorize_by_post(request).await;
+        }
         if !matches!(method, Method::GET | Method::HEAD)
             && text(headers, "origin") != origin(headers)
         {
@@ -172,6 +195,12 @@ impl Console {
             ("GET", ["sign-in", realm]) => {
                 let query = crate::Input::parse(uri.query().unwrap_or_default());
                 self.sign_in.begin(realm, headers, query.get("next")).await
+            }
+            (_, ["authorize"] | ["authorize", "answer"]) => {
+                Box::pin(self.authorize(direct, headers, request)).await
+            }
+            ("GET", ["callback", "citizens"]) if let Some(begun) = self.begun(headers, &uri) => {
+                Ok(Box::pin(self.resume(begun, headers, &uri)).await)
             }
             ("GET", ["callback", realm]) => {
                 let session =

@@ -36,10 +36,19 @@ pub struct Grant {
     pub access_token: String,
     pub refresh_token: Option<String>,
     id_token: Option<String>,
+    /// From the verified ID token of a sign-in. A renewal has none.
+    #[serde(skip)]
+    pub acr: String,
+    /// Its `auth_time`, in seconds since 1970.
+    #[serde(skip)]
+    pub auth_time: i64,
+    /// The seconds between that time and the token's issue, both by the provider's clock.
+    #[serde(skip)]
+    pub auth_age: i64,
 }
 
 impl Provider {
-    /// The URL to which a browser is sent to sign in.
+    /// The URL to which a browser is sent to sign in. The provider may ignore `acr_values`.
     ///
     /// # Errors
     /// The provider's endpoints are not known.
@@ -47,6 +56,7 @@ impl Provider {
         &self,
         redirect_uri: &str,
         secret: &Secret,
+        acr_values: &[&str],
     ) -> Result<String, ProviderError> {
         let mut url = endpoint(
             &self
@@ -58,6 +68,7 @@ impl Provider {
         )?;
         url.query_pairs_mut()
             .extend_pairs(self.resource())
+            .extend_pairs((!acr_values.is_empty()).then(|| ("acr_values", acr_values.join(" "))))
             .extend_pairs([
                 ("client_id", self.client_id()),
                 ("response_type", "code"),
@@ -123,7 +134,18 @@ impl Provider {
             .await?;
         token_use::check_identity(&self.settings, &identity.values, &access.values, self.now())
             .map_err(ProviderError::Invalid)?;
-        Ok(grant)
+        let seconds = |claim: &str| identity.values[claim].as_f64().map(|time| time as i64);
+        let auth_time = seconds("auth_time").unwrap_or_default();
+        let issued = seconds("iat").unwrap_or_else(|| self.now());
+        Ok(Grant {
+            acr: identity.values["acr"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
+            auth_time,
+            auth_age: issued.saturating_sub(auth_time),
+            ..grant
+        })
     }
 
     /// Exchanges a refresh token for new tokens.
@@ -180,8 +202,8 @@ impl Provider {
         self.settings.client_id.as_deref().unwrap_or_default()
     }
 
-    /// Differs by realm, so that one provider's code is never sent to the other.
-    fn state_of(&self, secret: &Secret) -> String {
+    /// A sign-in's `state`. It differs by realm, so one provider's code is never sent to the other.
+    pub fn state_of(&self, secret: &Secret) -> String {
         secret.derive(self.settings.realm.name())
     }
 }

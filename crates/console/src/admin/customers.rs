@@ -4,8 +4,9 @@ use banyan_domain::sharing::directory::EntryKind;
 use banyan_wire::v1::{self, DirectoryKind};
 use maud::html;
 
-use super::directory::all;
+use super::directory::{all, needs_consent};
 use super::{OVERSEERS, frame};
+use crate::consent::scope;
 use crate::queue::Queue;
 use crate::{Input, Page, Reply, ui};
 
@@ -25,7 +26,11 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     };
     let listed = page.call(request).await?;
     let rows = listed.pins.iter().zip(&listed.listings).map(|(pin, it)| {
-        let cells = html! { td { (pin) } td { (ui::time(it.listed_ms)) } td { (ui::date(it.last_day.as_ref())) } };
+        let cells = html! {
+            td { (pin) }
+            td { (ui::time(it.listed_ms)) @if let Some(consent) = &it.consent { p.hint { (scope::method(&page, consent)) } } }
+            td { (ui::date(it.last_day.as_ref())) }
+        };
         (pin.clone(), cells)
     });
     let heads = ["field.pin", "admin.customer_since", "admin.customer_until"];
@@ -53,10 +58,8 @@ fn titles(page: &Page, organisation: &str, purpose: &str) -> [String; 2] {
 /// Lists each organisation's purposes that follow customers.
 async fn lists(page: &Page, input: &Input) -> Reply {
     let with_list = all(page, DirectoryKind::Purpose, |_, it| {
-        it.terms
-            .iter()
-            .any(|it| it.customers_only)
-            .then(|| it.id.clone())
+        let is_listed = it.terms.iter().any(|terms| terms.customers_only);
+        (is_listed || needs_consent(it)).then(|| it.id.clone())
     });
     let with_list = Vec::from_iter(with_list.await?.into_iter().flatten());
     let organisations = all(page, DirectoryKind::Organisation, |_, it| it.clone()).await?;

@@ -1,5 +1,7 @@
 //! Officers, organisations and purposes: their lists, their histories and the decisions on them.
 
+use std::collections::BTreeSet;
+
 use axum::extract::Path;
 use banyan_domain::engine::Feature;
 use banyan_domain::{CommandName, fold};
@@ -91,6 +93,46 @@ fn name(entry: &v1::DirectoryEntry) -> &str {
     }
 }
 
+pub(super) fn needs_consent(entry: &v1::DirectoryEntry) -> bool {
+    entry
+        .purpose
+        .as_ref()
+        .is_some_and(|it| it.legal_basis.is_empty())
+}
+
+/// What a citizen's consent to a purpose covers.
+fn covered(entry: &v1::DirectoryEntry) -> BTreeSet<(&'static str, &str)> {
+    let mut all = BTreeSet::new();
+    if let Some(purpose) = &entry.purpose {
+        let kinds = purpose.feed.iter().flat_map(|feed| &feed.kinds);
+        all.extend(
+            purpose
+                .released
+                .iter()
+                .map(|name| ("released", name.as_str())),
+        );
+        let checkable = purpose.released.iter().chain(&purpose.verified);
+        all.extend(checkable.map(|name| ("verified", name.as_str())));
+        all.extend(kinds.map(|kind| ("event", kind.as_str())));
+        all.extend(purpose.biometric_verify.then_some(("fingerprints", "")));
+    }
+    let card_status = entry.terms.as_ref().is_some_and(|terms| terms.card_status);
+    all.extend(card_status.then_some(("card", "")));
+    all
+}
+
+/// The message key of what a change of a purpose does to its consents.
+fn consent_warning([before, after]: [&v1::DirectoryEntry; 2]) -> Option<&'static str> {
+    match (needs_consent(before), needs_consent(after)) {
+        (false, false) => None,
+        (false, true) => Some("admin.consent_begins"),
+        (true, false) => Some("admin.consent_ends"),
+        (true, true) => {
+            (!covered(after).is_subset(&covered(before))).then_some("admin.consent_widened")
+        }
+    }
+}
+
 /// The message key and the tone of an entry's state.
 fn state(version: &DirectoryVersion) -> (&'static str, &'static str) {
     match &version.entry {
@@ -118,6 +160,7 @@ pub(super) async fn list(page: Page, Path(path): Path<String>, input: Input) -> 
                 ],
             ),
             (_, Some(it), _) => ui::join("; ", it.purposes.iter().map(|id| title(&related, id))),
+            _ if needs_consent(entry) => page.t("admin.needs_consent").to_owned(),
             (.., it) => ui::join("", it.iter().map(|it| &it.legal_basis)),
         };
         let (state, tone) = state(version);
@@ -303,7 +346,7 @@ pub(super) async fn change(
     page.require(CENTRE)?;
     let kind = *row(KINDS, &path)?;
     let related = related(&page, kind).await?;
-    let (mut entry, mut fields, title, about);
+    let (mut entry, mut fields, title, mut about);
     if action == "add" {
         entry = blank(kind, input.get("entry.id"));
         // A repeated confirmation finds the entry that it made.
@@ -355,6 +398,9 @@ pub(super) async fn change(
         if is_same && input.get("step") == "confirm" {
             let back = format!("/console/admin/{path}/entry?id={}", entry.id);
             return Ok(ui::redirect(&back));
+        }
+        if let Some(warning) = consent_warning([&before, &entry]).filter(|_| action == "change") {
+            about = html! { (about) p.notice.warn.narrow { (page.t(warning)) } };
         }
     }
     fields.extend(reason(&page, &action));

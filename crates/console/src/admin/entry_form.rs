@@ -65,6 +65,8 @@ impl<'a> EntryForm<'a> {
         self.area("entry.officer.area", "admin.area", &mut it.area).optional("admin.area_hint");
         self.text("entry.officer.subject", "admin.subject", &mut it.subject).optional("admin.subject_hint");
         self.text("entry.terms.office", "admin.office", &mut terms.office).optional("admin.office_hint");
+        self.list("entry.terms.redirect_uris", "admin.redirect_uris", &mut terms.redirect_uris, words).optional("admin.redirect_uris_hint");
+        self.list("entry.terms.client_keys", "admin.client_keys", &mut terms.client_keys, json_values).optional("admin.client_keys_hint");
     }
 
     #[rustfmt::skip]
@@ -74,9 +76,12 @@ impl<'a> EntryForm<'a> {
             (item.label().to_owned(), crate::audit::words::data(page.language, item.label()).unwrap_or_default().to_owned())
         }).collect();
         self.text("entry.purpose.title", "admin.name", &mut it.title);
-        self.text("entry.purpose.legal_basis", "field.legal_basis", &mut it.legal_basis);
+        self.text("entry.purpose.legal_basis", "field.legal_basis", &mut it.legal_basis).optional("admin.legal_basis_hint");
         self.several("entry.purpose.released", "admin.released", items(), &mut it.released);
         self.several("entry.purpose.verified", "admin.verified", items(), &mut it.verified);
+        self.fields.push(Field::heading("admin.consent"));
+        self.list("entry.terms.assurance", "admin.assurance", &mut terms.assurance, words).optional("admin.assurance_hint");
+        self.flag("entry.terms.paper_consent", "admin.paper_consent", &mut terms.paper_consent);
         self.fields.push(Field::heading("admin.queries"));
         self.flag("entry.purpose.identity_required", "admin.identity_required", &mut it.identity_required);
         self.flag("entry.terms.by_cmnd", "admin.by_cmnd", &mut terms.by_cmnd);
@@ -138,6 +143,22 @@ impl<'a> EntryForm<'a> {
         self.add(Field::text(name, label), label, value.clone())
     }
 
+    /// Values in one box. A form collapses white space, so an untouched list stays as it is stored.
+    fn list(
+        &mut self,
+        name: &str,
+        label: &'static str,
+        values: &mut Vec<String>,
+        split: fn(&str) -> Vec<String>,
+    ) -> &mut Self {
+        let stored = values.join("\n");
+        let typed = self.value(name, &stored);
+        if words(&typed) != words(&stored) {
+            *values = split(&typed);
+        }
+        self.add(Field::textarea(name, label), label, values.join("\n"))
+    }
+
     fn count(&mut self, name: &str, label: &'static str, value: &mut u32) -> &mut Self {
         let stored = (*value > 0).then(|| self.page.number((*value).into()));
         let shown = self.value(name, &stored.unwrap_or_default());
@@ -190,6 +211,19 @@ impl<'a> EntryForm<'a> {
         }
         self.add(Field::area(name, label), label, shown)
     }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Splits JSON values that follow each other. Other text stays whole, for the registry to refuse.
+fn json_values(text: &str) -> Vec<String> {
+    let values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
+    let texts = values.map(|value| value.map(|value| value.to_string()));
+    texts
+        .collect::<Result<_, _>>()
+        .unwrap_or_else(|_| vec![text.to_owned()])
 }
 
 pub(super) fn title<'a>(choices: &'a Choices, id: &'a str) -> &'a str {

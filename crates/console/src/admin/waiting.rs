@@ -30,6 +30,7 @@ fn effect(page: &Page, grant: &WaitingGrant) -> String {
     let labels = grant.settings.iter().map(|name| match name.as_str() {
         "disclosure_delay_days" => page.t("admin.delay"),
         "max_staleness_seconds" => page.t("admin.staleness"),
+        "legal_basis" => page.t("field.legal_basis"),
         "event_area" => page.t("admin.feed_area"),
         "event_limit" => page.t("admin.feed_limit"),
         name => page.label("admin", name),

@@ -70,10 +70,7 @@ async fn check(service: &Service, language: Language, request: Request) -> Resul
 }
 
 fn page(language: Language, result: &Html) -> axum::response::Html<String> {
-    let other = match language {
-        Language::English => Language::Vietnamese,
-        Language::Vietnamese => Language::English,
-    };
+    let other = language.other();
     let header = html! {
         .account { a id="language" href={ "?lang=" (other.tag()) } lang=(other.tag()) { (other.t("shell.language")) } }
     };

@@ -17,6 +17,14 @@ use crate::{Input, Page, Reply, ui};
 const PAGE_SIZE: u32 = 100;
 /// Consecutive reads by one reader are shown as one visit unless they are this far apart.
 const VISIT_GAP_MS: u64 = 10 * 60_000;
+/// The operations that no citizen but a parent can call about somebody else.
+const BY_PARENTS: [&str; 5] = [
+    "ListChildren",
+    "IssueDocument",
+    "GiveConsent",
+    "ListFollowers",
+    "ListAccess",
+];
 
 pub(super) async fn show(page: Page, input: Input) -> Reply {
     page.require(CITIZENS)?;
@@ -37,18 +45,31 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     let body = html! {
         .narrow {
             p.lead { (page.t("portal.accesses_lead")) }
-            (unreported(&page, &listed.unreported))
-            @if listed.records.is_empty() {
-                p.empty { (page.t(if listed.cursor.is_empty() { "portal.no_accesses" } else { "audit.none_here" })) }
-            } @else {
-                .card { ol.timeline.visits { @for reads in listed.records.chunk_by(is_same_visit) { (visit(&page, &own, reads)) } } }
-            }
-            @if !listed.cursor.is_empty() {
-                form.actions { button.button.secondary name="cursor" value=(listed.cursor) { (page.t("portal.earlier")) } }
-            }
+            (timeline(&page, &own, &listed, "portal.no_accesses", html! {}))
         }
     };
     Ok(page.render(page.t("portal.accesses"), body))
+}
+
+/// One page of the log. `kept` has the hidden fields that the next page needs.
+pub(super) fn timeline(
+    page: &Page,
+    own: &v1::PersonVersion,
+    listed: &v1::ListAccessResponse,
+    empty: &str,
+    kept: Html,
+) -> Html {
+    html! {
+        (unreported(page, &listed.unreported))
+        @if listed.records.is_empty() {
+            p.empty { (page.t(if listed.cursor.is_empty() { empty } else { "audit.none_here" })) }
+        } @else {
+            .card { ol.timeline.visits { @for reads in listed.records.chunk_by(is_same_visit) { (visit(page, own, reads)) } } }
+        }
+        @if !listed.cursor.is_empty() {
+            form.actions { (kept) button.button.secondary name="cursor" value=(listed.cursor) { (page.t("portal.earlier")) } }
+        }
+    }
 }
 
 fn is_same_visit(a: &AccessEntry, b: &AccessEntry) -> bool {
@@ -92,11 +113,10 @@ fn visit(page: &Page, own: &v1::PersonVersion, reads: &[AccessEntry]) -> Html {
     }
     let title = |kind, id: &str| page.service().directory_title(kind, id);
     let role = || {
-        // No other citizen can do this.
         if last.role == "citizen"
             && reads
                 .iter()
-                .any(|it| ["ListChildren", "IssueDocument"].contains(&it.operation.as_str()))
+                .any(|it| BY_PARENTS.contains(&it.operation.as_str()))
         {
             return parent(page, own, &last.principal);
         }

@@ -15,13 +15,14 @@ pub(super) const PATH: &str = "/console/me/followers";
 /// After this, the local state answers: a node takes a while to notice that it is cut off.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(3);
 
-async fn followers(page: &Page) -> Result<Vec<v1::Follower>, Failure> {
+/// The listings and consents of the citizen, or with a `pin` those of their child.
+pub(super) async fn read(page: &Page, pin: &str) -> Result<v1::ListFollowersResponse, Failure> {
     page.require(CITIZENS)?;
     // The citizen's own change is made at the leader, and must show at once.
     let request = |level| v1::ListFollowersRequest {
+        pin: pin.to_owned(),
         purpose: page.purpose(),
         consistency: level,
-        ..Default::default()
     };
     let latest = v1::Consistency {
         level: Some(v1::consistency::Level::Linearizable(v1::Linearizable {})),
@@ -38,11 +39,11 @@ async fn followers(page: &Page) -> Result<Vec<v1::Follower>, Failure> {
         },
     };
     page.saw(listed.as_of.as_ref());
-    Ok(listed.followers)
+    Ok(listed)
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let all = followers(&page).await?;
+    let all = read(&page, "").await?.followers;
     let body = html! {
         .narrow {
             p.lead { (page.t("portal.followers_lead")) }
@@ -87,7 +88,7 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, input: Input) -
         _ => return Err(Failure::NotFound),
     };
     let [organisation, purpose] = ["organisation", "purpose"].map(|it| input.get(it).to_owned());
-    let all = followers(&page).await?;
+    let all = read(&page, "").await?.followers;
     let is_meant = |it: &&v1::Follower| it.organisation == organisation && it.purpose == purpose;
     let Some(follower) = all.iter().find(is_meant) else {
         return Ok(ui::redirect(PATH));
@@ -103,6 +104,7 @@ pub(super) async fn change(page: Page, Path(path): Path<String>, input: Input) -
         action: action.into(),
         organisation,
         purpose,
+        pin: String::new(),
     };
     Ok(match page.call(request).await {
         Ok(_) => ui::redirect(PATH),

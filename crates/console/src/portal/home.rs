@@ -5,7 +5,7 @@ use maud::{Html, html};
 
 use super::forms::{self, FORMS};
 use super::own::Own;
-use super::{APPLICATIONS, CITIZENS, HOME, application, card, corrections};
+use super::{APPLICATIONS, CITIZENS, HOME, application, card, consents, corrections};
 use crate::group::navigation;
 use crate::{Page, Reply, drafts, ui};
 
@@ -68,6 +68,7 @@ pub(super) async fn show(page: Page) -> Reply {
     let (mut latest, closed): (Vec<_>, Vec<_>) = others.partition(|it| application::is_open(it));
     let is_recent = |it: &&v1::Application| page.now_ms() - it.filed_ms < RECENT_MS;
     latest.extend(closed.into_iter().filter(is_recent).take(RECENT_MAX));
+    let consents = Box::pin(consents::reminder(&page)).await;
     let drafts = Box::pin(drafts::list(&page)).await;
     let body = html! {
         .narrow {
@@ -76,6 +77,7 @@ pub(super) async fn show(page: Page) -> Reply {
             @if let Err(detail) = &listed { p.notice.warn { (page.t("portal.unlisted")) " " (page.error_text(detail)) } }
             (section(&page, "portal.waits_for_you", &waiting))
             (section(&page, "portal.yours", &latest))
+            (consents)
             (menu(&page, &own))
             (drafts)
         }

@@ -4,6 +4,7 @@ mod accesses;
 mod answer;
 mod application;
 mod card;
+mod consents;
 mod corrections;
 mod extras;
 mod filing;
@@ -54,6 +55,11 @@ pub(crate) const GROUP: Group = Group {
             roles: CITIZENS,
         },
         Link {
+            label: "consent.nav",
+            path: consents::PATH,
+            roles: CITIZENS,
+        },
+        Link {
             label: "portal.accesses_nav",
             path: "/console/me/accesses",
             roles: CITIZENS,
@@ -87,6 +93,8 @@ fn routes() -> Router<Console> {
         .route("/console/me/card", get(card::show))
         .route("/console/me/card/{card}/lost", get_post(card::report_lost))
         .route("/console/me/accesses", get(accesses::show))
+        .route(consents::PATH, get_post(consents::show))
+        .route("/console/me/consents/{id}", get(consents::reads))
         .route("/console/me/followers", get(followers::show))
         .route(
             "/console/me/followers/{action}",

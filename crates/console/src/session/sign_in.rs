@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect, Response};
-use banyan_oidc::{Account, Provider, ProviderError, Providers, Realm, Secret, TokenError};
+use banyan_oidc::{Account, Grant, Provider, ProviderError, Providers, Realm, Secret, TokenError};
 use banyan_service::{Authenticated, Service};
 use banyan_wire::errors::{Code, Kind};
 use tokio::sync::Mutex;
@@ -17,7 +17,7 @@ const SESSION_COOKIE: &str = "__Host-banyan-session";
 const SIGN_IN_COOKIE: &str = "__Host-banyan-sign-in";
 /// The page to return to after signing in, in hexadecimal.
 const NEXT_COOKIE: &str = "__Host-banyan-next";
-const DELETE: &str = "; Max-Age=0";
+pub(super) const DELETE: &str = "; Max-Age=0";
 /// A token is renewed this many seconds before it expires, so that it outlasts a forwarded call.
 const RENEW_BEFORE: i64 = 30;
 
@@ -32,7 +32,7 @@ struct Sessions {
     store: Store<Arc<Mutex<Tokens>>>,
 }
 
-struct Tokens {
+pub(super) struct Tokens {
     account: Account,
     refresh_token: Option<String>,
 }
@@ -84,7 +84,7 @@ impl SignIn {
         let secret = Secret::generate().ok_or(UNAVAILABLE)?;
         let url = sessions
             .provider
-            .authorization_url(&callback, &secret)
+            .authorization_url(&callback, &secret, &[])
             .await
             .map_err(failure)?;
         let cookies = [(SIGN_IN_COOKIE, secret.0), (NEXT_COOKIE, hex::encode(next))]
@@ -104,17 +104,10 @@ impl SignIn {
             .redeem(&callback, &secret, query)
             .await
             .map_err(failure)?;
-        let account = provider
-            .account(&grant.access_token)
-            .await
-            .map_err(failure)?;
-        let owner = self.resolve(&account)?;
+        let (owner, tokens) = self.accept(provider, &grant).await?;
         self.end_session(headers);
         let session = Secret::generate().ok_or(UNAVAILABLE)?;
-        let tokens = Arc::new(Mutex::new(Tokens {
-            account,
-            refresh_token: grant.refresh_token,
-        }));
+        let tokens = Arc::new(Mutex::new(tokens));
         if !store.insert(
             &session,
             owner.actor.principal.as_str(),
@@ -157,27 +150,53 @@ impl SignIn {
         };
         let (Sessions { provider, store }, tokens) = self.find(&session, headers)?;
         // Held during renewal, because a refresh token may be usable only once.
-        let mut tokens = tokens.lock().await;
+        let holder = self.holder(provider, &mut *tokens.lock().await).await;
+        if matches!(holder, Err(EXPIRED)) {
+            store.remove(&session);
+        }
+        holder.map(Some)
+    }
+
+    /// The user who has just signed in, and their tokens.
+    pub(super) async fn accept(
+        &self,
+        provider: &Provider,
+        grant: &Grant,
+    ) -> Result<(Arc<Authenticated>, Tokens), Notice> {
+        let account = provider.account(&grant.access_token).await;
+        let tokens = Tokens {
+            account: account.map_err(failure)?,
+            refresh_token: grant.refresh_token.clone(),
+        };
+        Ok((self.resolve(&tokens.account)?, tokens))
+    }
+
+    /// The user of some tokens, which are renewed if they are about to expire.
+    pub(super) async fn holder(
+        &self,
+        provider: &Provider,
+        tokens: &mut Tokens,
+    ) -> Result<Arc<Authenticated>, Notice> {
         let remaining = tokens.account.expires() - self.service.clock.now_ms() / 1000;
         if remaining <= RENEW_BEFORE {
             match tokens.renew(provider).await {
-                Err(error) if !is_transient(&error) => {
-                    store.remove(&session);
-                    return Err(EXPIRED);
-                }
+                Err(error) if !is_transient(&error) => return Err(EXPIRED),
                 Err(error) if remaining <= 0 => return Err(failure(error)),
                 _ => {}
             }
         }
         // The provider may have withdrawn the token's signing key.
         match provider.revalidate(&tokens.account).await {
-            Ok(()) => self.resolve(&tokens.account).map(Some),
+            Ok(()) => self.resolve(&tokens.account),
             Err(TokenError::Unavailable) => Err(UNAVAILABLE),
-            Err(_) => {
-                store.remove(&session);
-                Err(EXPIRED)
-            }
+            Err(_) => Err(EXPIRED),
         }
+    }
+
+    /// The citizens' provider and its redirect URI, if a browser can sign in there.
+    pub(super) fn citizens(&self, headers: &HeaderMap) -> Option<(&Provider, String)> {
+        let (sessions, callback) = self.realm(Realm::Citizens.name(), headers).ok()?;
+        (!headers.contains_key("x-banyan-loopback")).then_some((&*sessions.provider, callback))
     }
 
     /// The time until the session ends, or `None` if there is no session cookie.
@@ -258,7 +277,7 @@ fn is_transient(error: &ProviderError) -> bool {
     }
 }
 
-fn failure(error: impl Into<ProviderError>) -> Notice {
+pub(super) fn failure(error: impl Into<ProviderError>) -> Notice {
     let error = error.into();
     tracing::warn!(%error, "console sign-in failed");
     if is_transient(&error) {
@@ -268,14 +287,14 @@ fn failure(error: impl Into<ProviderError>) -> Notice {
     }
 }
 
-fn cookie(headers: &HeaderMap, name: &str) -> Option<Secret> {
+pub(super) fn cookie(headers: &HeaderMap, name: &str) -> Option<Secret> {
     let mut pairs = text(headers, "cookie").split(';');
     let value = pairs.find_map(|pair| pair.trim().strip_prefix(name)?.strip_prefix('='))?;
     Some(Secret(value.to_owned()))
 }
 
 /// `Lax`, because `Strict` would withhold the cookies on the way back from the provider.
-fn set_cookie(name: &str, value: &str) -> (HeaderName, String) {
+pub(super) fn set_cookie(name: &str, value: &str) -> (HeaderName, String) {
     (
         header::SET_COOKIE,
         format!("{name}={value}; Path=/; Secure; HttpOnly; SameSite=Lax"),

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::api::{Api, data, day, vinh};
-use super::console::{follow, page, post};
+use super::console::{follow, get, page, post};
 
 const CITIZEN: &str = "citizen-1/citizen/-";
 const ABSENCE: &str = "me/applications/new/absence";
@@ -20,6 +20,9 @@ fn below_level_five_the_portal_offers_only_a_correction() {
     let home = page(&api, CITIZEN, "me/home");
     assert!(home.contains("Request a correction") && !home.contains("/applications/new/"));
     assert!(!home.contains("cannot be shown"), "{home}");
+    assert!(page(&api, CITIZEN, "me/consents").contains("You have given no consent"));
+    // This node has no issuer.
+    assert_eq!(get(&api, 0, CITIZEN, "authorize?client_id=bank").0, 404);
     assert!(page(&api, CITIZEN, ABSENCE).contains("not available yet"));
     let form = format!(
         "step=confirm&key={}&text=Sai+ten",

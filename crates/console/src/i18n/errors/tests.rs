@@ -28,7 +28,7 @@ fn family(name: &str, all: &[impl Debug]) -> Vec<String> {
 
 /// The reasons of an enum that has no list of its variants.
 fn declared(source: &str, name: &str, family: &str) -> Vec<String> {
-    let body = source.split_once(&format!("pub enum {name} {{")).unwrap().1;
+    let body = source.split_once(&format!(" enum {name} {{")).unwrap().1;
     let lines = body.lines().take_while(|it| *it != "}").map(str::trim);
     let variants = lines.filter(|it| it.starts_with(char::is_uppercase));
     variants
@@ -62,6 +62,11 @@ fn reason_codes() -> Vec<String> {
         declared(&domain, "Contradiction", "contradiction"),
         declared(&domain, "PlaceProblem", "no_pin"),
         declared(&source_of("fingerprint/src"), "Refusal", "print"),
+        declared(
+            &source_of("service/src/sharing/consent"),
+            "Refusal",
+            "consent",
+        ),
     ]
     .concat();
     let faults = reasons::ALL.iter().chain(banyan_import::reasons::ALL);

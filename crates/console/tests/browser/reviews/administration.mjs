@@ -24,6 +24,8 @@ const purpose = (round) => ({
   ...ticked("entry.purpose.released", ["name", "sex"][round]),
   ...ticked("entry.purpose.verified", ["birth_date", "ethnicity"][round]),
   "entry.purpose.identity_required": true,
+  "entry.terms.assurance": `urn:vneid:level-${round}`,
+  "entry.terms.paper_consent": round === 0,
   "entry.terms.by_cmnd": round === 0,
   "entry.terms.fold_names": round === 0,
   "entry.terms.card_status": round === 0,
@@ -44,6 +46,10 @@ const PURPOSE_LISTS = {
   "entry.purpose.released": ONE_BOX,
   "entry.purpose.verified": ONE_BOX,
   "entry.purpose.feed.kinds": ONE_BOX,
+};
+const NO_CLIENT = {
+  "entry.terms.redirect_uris": "Only for an agency; the journey `consent` edits one.",
+  "entry.terms.client_keys": "The same.",
 };
 const officer = (action, id) => ({
   open: `admin/officers/${action}?id=${id}`,
@@ -83,6 +89,7 @@ const DIRECTORY = [
       "entry.officer.subject": "mai-1",
       "entry.terms.office": "CA.40.7",
     },
+    omit: NO_CLIENT,
     read: entry("officer", "mai@ward"),
   }),
   form("entry_action.suspend", { ...officer("suspend", "mai@ward"), also: { suspended: true } }),
@@ -100,7 +107,11 @@ const DIRECTORY = [
       "entry.officer.subject": at("pending.subject", "an-2"),
       reason: "Đổi tài khoản đăng nhập",
     },
-    omit: { "entry.officer.area": "An auditor has no area.", "entry.terms.office": "Nor an office." },
+    omit: {
+      "entry.officer.area": "An auditor has no area.",
+      "entry.terms.office": "Nor an office.",
+      ...NO_CLIENT,
+    },
   }),
   form("entry_action.discard", { ...officer("discard", "an@audit"), also: { subject: "an-1" } }),
 ];
