@@ -15,7 +15,7 @@ use serde_json::Value;
 use crate::provider::{FETCH_PAUSE, Signer};
 use crate::{Provider, ProviderError, Realm, Settings, TokenError, token_use};
 
-const TOKEN_BYTES_MAX: usize = 8 << 10;
+pub(crate) const TOKEN_BYTES_MAX: usize = 8 << 10;
 
 /// The identity providers that a node trusts. Clones share their keys.
 #[derive(Clone, Default)]

@@ -12,6 +12,11 @@ static RING: CryptoProvider = CryptoProvider {
     key_utils: KeyUtils::new_unimplemented(),
 };
 
+/// The algorithms that it verifies.
+pub(crate) const ALGORITHMS: [&str; 7] = [
+    "ES256", "ES384", "EdDSA", "PS256", "RS256", "RS384", "RS512",
+];
+
 pub(crate) fn install() {
     // Fails only if it is installed already.
     let _ = RING.install_default();

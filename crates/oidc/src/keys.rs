@@ -12,7 +12,7 @@ use serde_json::Value;
 
 const KEYS_MAX: usize = 32;
 /// How far the provider's clock may be ahead, in seconds.
-const CLOCK_SKEW: i64 = 60;
+pub(crate) const CLOCK_SKEW: i64 = 60;
 /// A single token cannot be revoked, so its remaining lifetime is limited. In seconds.
 const LIFETIME_MAX: i64 = 24 * 3_600;
 

@@ -1,10 +1,12 @@
-//! OpenID Connect: access token validation and the authorization code flow.
+//! OpenID Connect: access token validation and the authorization code flow at identity providers,
+//! and in [`issuer`], Banyan's own endpoints for agencies.
 //!
 //! A token proves only who the caller is. The role comes from the replicated directory.
 
 mod callers;
 mod crypto;
 mod flow;
+pub mod issuer;
 mod keys;
 mod provider;
 mod settings;

@@ -58,6 +58,7 @@ pub struct NodeConfig {
     pub(crate) oidc: Vec<banyan_oidc::Settings>,
     pub(crate) console_boundaries: Option<(PathBuf, std::sync::Arc<banyan_console::Boundaries>)>,
     pub(crate) console_idle_timeout: std::time::Duration,
+    pub(crate) consent_issuer: Option<String>,
 }
 
 /// A configuration and the keys of its files that this version does not know.
@@ -341,6 +342,7 @@ fn build(
         oidc: raw.oidc.read(reader),
         console_boundaries: raw.console.boundaries(reader),
         console_idle_timeout: raw.console.idle_timeout(reader),
+        consent_issuer: raw.consent.issuer(reader),
         file: file.to_owned(),
         topology_file: topology_file?,
         topology,

@@ -8,7 +8,7 @@ use toml::Value;
 
 use super::backup::RawBackup;
 use super::images::RawImages;
-use super::sign_in::{RawConsole, RawOidc};
+use super::sign_in::{RawConsent, RawConsole, RawOidc};
 
 /// A node must not run without a setting that was meant for one of these sections.
 const GUARDING_SECTIONS: [&str; 9] = [
@@ -57,6 +57,7 @@ pub(super) struct RawNodeConfig {
     pub(super) backup: Option<RawBackup>,
     pub(super) oidc: RawOidc,
     pub(super) console: RawConsole,
+    pub(super) consent: RawConsent,
 }
 
 #[derive(Debug, Default, Deserialize)]

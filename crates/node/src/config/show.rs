@@ -95,6 +95,7 @@ impl NodeConfig {
             "documents": super::documents::to_json(&self.documents),
             "checks": self.checks.to_json(),
             "oidc": super::sign_in::to_json(&self.oidc),
+            "consent": { "issuer": self.consent_issuer },
             "console": {
                 "idle_timeout": time(self.console_idle_timeout),
                 "boundaries": self.console_boundaries.as_ref().map(|(file, _)| file.to_string_lossy()),

@@ -1,4 +1,4 @@
-//! The `[oidc.officers]`, `[oidc.citizens]` and `[console]` sections.
+//! The `[oidc.officers]`, `[oidc.citizens]`, `[console]` and `[consent]` sections.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,6 +17,12 @@ use super::read::{Reader, duration_text};
 pub(super) struct RawConsole {
     idle_timeout: Option<Value>,
     boundaries: Option<Value>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct RawConsent {
+    issuer: Option<Value>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -60,6 +66,18 @@ impl RawConsole {
             default,
             min..=max,
         )
+    }
+}
+
+impl RawConsent {
+    pub(super) fn issuer(&self, reader: &mut Reader<'_>) -> Option<String> {
+        let key = "consent.issuer";
+        let issuer = banyan_oidc::issuer::parse(&reader.text(key, Some(self.issuer.as_ref()?))?);
+        if issuer.is_none() {
+            // The value is not repeated, because it may hold a password.
+            reader.fault(key, None, "must be like https://HOST or https://HOST:PORT");
+        }
+        issuer
     }
 }
 

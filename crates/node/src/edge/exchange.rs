@@ -48,7 +48,11 @@ pub(super) async fn serve(
         .map(|(name, value)| name.as_str().len() + value.len() + 4);
     let bytes = fields.sum::<usize>() + uri.path_and_query().map_or(0, |it| it.as_str().len());
     // The rest of a path can hold a PIN.
-    let api = [banyan_http::PREFIX, banyan_osia::PREFIX];
+    let api = [
+        banyan_http::PREFIX,
+        banyan_osia::PREFIX,
+        banyan_oidc::issuer::TOKEN,
+    ];
     let api = api.into_iter().find(|it| uri.path().starts_with(it));
 
     let mut response = if bytes > HEADER_BYTES_MAX {

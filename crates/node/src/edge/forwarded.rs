@@ -2,14 +2,16 @@
 //!
 //! The leader verifies the caller's certificate or token itself and runs the call through the same
 //! pipeline. It trusts the forwarding node only for proof that the caller held a certificate's key.
-//! A provincial node may forward only for its own registrars and for citizens with a token.
+//! A provincial node may forward only for its own registrars, for citizens with a token, and for
+//! agencies that redeem an authorization code.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use banyan_consensus::ClockVerdict;
 use banyan_consensus::network::{CountResponse, ForwardHandler};
-use banyan_domain::{NodeId, Principal};
+use banyan_domain::{NodeId, Principal, Role};
+use banyan_oidc::issuer::assertion;
 use banyan_oidc::{TokenError, forwarded_token};
 use banyan_service::pipeline::admission::{Arrival, FORWARDED, Gate};
 use banyan_service::pipeline::bodies::BodyBudget;
@@ -24,6 +26,7 @@ use banyan_wire::internal_v1::{
     VouchRequest,
 };
 use banyan_wire::unsent::Unsent;
+use banyan_wire::v1::call::Method;
 use banyan_wire::v1::call_answer::Answer;
 use banyan_wire::v1::{Call, CallAnswer, ErrorDetail};
 use bytes::Bytes;
@@ -58,8 +61,8 @@ impl ForwardHandler for Forwarded {
         let authorities = Arc::clone(&self.authorities);
         let serving = self.runtime.spawn(async move {
             let refuse = |detail| gate.refuse(FORWARDED, detail);
-            let method = call.method.ok_or_else(unknown_method).map_err(refuse)?;
-            let caller = authenticate(&service, &authorities, from, &certificate)
+            let mut method = call.method.ok_or_else(unknown_method).map_err(refuse)?;
+            let caller = authenticate(&service, &authorities, from, &certificate, &mut method)
                 .await
                 .map_err(refuse)?;
             let timeout = Some(Duration::from_millis(call.timeout_ms.into()));
@@ -169,10 +172,17 @@ async fn authenticate(
     authorities: &Authorities,
     from: NodeId,
     credential: &Bytes,
+    method: &mut Method,
 ) -> Result<Arc<Authenticated>, ErrorDetail> {
     let token = forwarded_token(credential);
     let clock = parts.consensus.clock_verdict();
-    let caller = if let Some(token) = token {
+    let caller = if let Some(signed) = assertion::forwarded(credential) {
+        let Method::RedeemCode(request) = method else {
+            let text = "a client assertion only redeems a code";
+            return Err(ErrorDetail::new(Code::AccessTokenInvalid, text));
+        };
+        assertion::authenticate(parts, signed, from, request)?
+    } else if let Some(token) = token {
         let providers = authorities.providers.get().ok_or(TokenError::OtherParty)?;
         let account = providers
             .account(token)
@@ -192,7 +202,12 @@ async fn authenticate(
     };
     // Citizens use any node. A token, unlike a certificate, is secret, so it shows that they did.
     let is_citizen = token.is_some() && caller.actor.citizen().is_some();
-    if !is_citizen && !speaks_for(parts, parts.units()?.list(), from, &caller.actor) {
+    // So do agencies that redeem a code, which takes two secrets: the code and its verifier.
+    let is_redeeming = caller.actor.role == Role::Agency && matches!(method, Method::RedeemCode(_));
+    if !is_citizen
+        && !is_redeeming
+        && !speaks_for(parts, parts.units()?.list(), from, &caller.actor)
+    {
         tracing::warn!(
             node = from.get(),
             principal = caller.actor.principal.as_str(),

@@ -14,6 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get};
 use banyan_console::session::Console;
 use banyan_http::Api;
+use banyan_oidc::issuer;
 use banyan_service::cluster::metrics::Metrics;
 use banyan_service::pipeline::bodies::BodyBudget;
 use banyan_service::pipeline::clock::SharedClock;
@@ -68,6 +69,7 @@ pub struct HttpParts {
 pub(crate) struct Adapters {
     pub(crate) api: Api,
     pub(crate) osia: banyan_osia::Osia,
+    pub(crate) issuer: issuer::Endpoints,
     pub(crate) console: Console,
     pub(crate) tokens: Arc<Tokens>,
     pub(crate) bodies: BodyBudget,
@@ -242,6 +244,9 @@ fn router(edge: Edge) -> Router {
         .route("/osia/{*operation}", any(adapt))
         .route("/verify", get(adapt).post(adapt))
         .route("/verify/keys.json", get(adapt))
+        .route(issuer::DISCOVERY, get(adapt))
+        .route(issuer::KEYS, get(adapt))
+        .route(issuer::TOKEN, any(adapt))
         .route("/console", any(adapt))
         .route("/console/", any(adapt))
         .route("/console/{*page}", any(adapt))
@@ -254,6 +259,13 @@ async fn adapt(State(edge): State<Edge>, request: Request) -> Response {
     let Some(adapters) = edge.adapters.as_ref().filter(|_| !edge.probe) else {
         return respond(&edge, request.uri(), |_| unknown("no such page"));
     };
+    // A bearer token does not authenticate a client there.
+    if issuer::PATHS.contains(&request.uri().path()) {
+        return adapters
+            .issuer
+            .respond(edge.peer.0.clone().ok(), request)
+            .await;
+    }
     let credential = Credential::of(Some(&adapters.tokens), Some(&edge.peer), request.headers());
     let caller = credential.await.and_then(|credential| credential.caller());
     if request.uri().path().starts_with(banyan_osia::PREFIX) {

@@ -169,6 +169,7 @@ impl Node {
         let mut service = Service::new(services, images);
         let period = started.config.checks.objects_period;
         service.set_check_period(period);
+        service.set_issuer(started.config.consent_issuer.clone());
         if let Some((client, settings)) = matcher.zip(started.config.abis.as_ref()) {
             service = service.with_matcher(client, settings.concurrency);
         }

@@ -28,6 +28,7 @@ pub(super) fn start(
     Arc::new(Adapters {
         api: banyan_http::Api::new(service.clone(), Arc::clone(gate)),
         osia: banyan_osia::Osia::new(service.clone(), Arc::clone(gate)),
+        issuer: banyan_oidc::issuer::Endpoints::new(service.clone(), Arc::clone(gate)),
         console: Console::new(
             service.clone(),
             Arc::clone(gate),

@@ -271,7 +271,13 @@ impl Layout {
             false => "",
         };
         let encryption = if encrypted { ENCRYPTION } else { PLAIN_TEXT };
-        let common = format!("{backup}{declined}\n{encryption}");
+        let consent = topology.first_voter().map_or_else(String::new, |voter| {
+            format!(
+                "[consent]\nissuer = \"https://{}\"\n\n",
+                voter.http_endpoint()
+            )
+        });
+        let common = format!("{consent}{backup}{declined}\n{encryption}");
         section.push_str(&common);
         // A key that is already here may be needed to restore into this cluster.
         if !self.backup_key().exists() {
