@@ -127,10 +127,14 @@ fn metrics_are_for_operators_and_health_is_for_anyone() {
                 );
             }
         }
-        assert_eq!(
-            status_of(&get_tls(&cluster, operator(), "/secrets").await),
-            404
-        );
+        // This node has no issuer.
+        for path in banyan_oidc::issuer::PATHS.into_iter().chain(["/secrets"]) {
+            assert_eq!(
+                status_of(&get_tls(&cluster, operator(), path).await),
+                404,
+                "{path}"
+            );
+        }
     });
 }
 
