@@ -33,6 +33,9 @@ pub(crate) fn required(message: &str) -> &'static str {
         "ChangeSubscription" => "action id",
         "ChangeTopic" => "action topic",
         "ChangeFollower" => "action organisation purpose",
+        "GiveConsent" => "organisation purpose",
+        "Authorization" => "client_id redirect_uri code_challenge",
+        "RedeemCode" => "code redirect_uri code_verifier",
         "Webhook" => "url",
         "RegisterPerson" => "data",
         "RegisterBirth" => "name birth_date sex birth_registration_place",
@@ -76,7 +79,7 @@ pub(crate) fn required(message: &str) -> &'static str {
         "DirectoryEntry" => "id",
         "Organisation" => "title",
         "Officer" => "organisation role",
-        "Purpose" => "title legal_basis daily_limit miss_limit",
+        "Purpose" => "title daily_limit miss_limit",
         "FeedGrant" => "kinds area daily_limit",
         "FileApplication" => "filing",
         "Filing" => "procedure command",
@@ -95,7 +98,7 @@ pub(crate) fn required(message: &str) -> &'static str {
 /// The members of responses that hold the words of a protobuf enumeration: schemas, member, enum.
 pub(crate) const WORDS: &[(&str, &str, &str)] = &[
     (
-        "Person Released Residence FeedEvent IdentifiedPerson",
+        "Person Released Residence FeedEvent IdentifiedPerson ConsentGiven",
         "life_status",
         "LifeStatus",
     ),
@@ -109,6 +112,8 @@ pub(crate) const WORDS: &[(&str, &str, &str)] = &[
         "relation",
         "Relation",
     ),
+    ("Consent", "method", "ConsentMethod"),
+    ("Consent", "state", "ConsentState"),
     ("Link", "tie", "Tie"),
     ("Person", "marriage_ended", "LinkEnding"),
     ("LinkEnd", "how", "LinkEnding"),
@@ -245,6 +250,14 @@ pub(crate) fn example(operation: &str) -> String {
         "ChangeTopic" => r#""action": "create", "topic": "notices""#.into(),
         "ChangeCustomers" => format!(r#""purpose": "bank", "add": [{{{who}}}]"#),
         "ChangeFollower" => r#""action": "end", "organisation": "bank", "purpose": "bank""#.into(),
+        "GiveConsent" => {
+            r#""organisation": "bank", "purpose": "bank", "purpose_version": 1"#.into()
+        }
+        "RedeemCode" => {
+            r#""code": "SplxlOBeZQQYbYS6WxSbIA", "redirect_uri": "https://bank.example/back",
+            "code_verifier": "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk""#
+                .into()
+        }
         "ListCustomers" => r#""purpose": "bank""#.into(),
         "FileApplication" => format!(
             r#"{citizen}, "filing": {{"procedure": "temporary_residence", "command": {{"register_stay": {{

@@ -193,6 +193,8 @@ fn idempotency_key(call: &mut Call) -> Option<&mut Bytes> {
         Call::FileApplication(it) => Some(&mut it.idempotency_key),
         Call::AnswerApplication(it) => Some(&mut it.idempotency_key),
         Call::DecideApplication(it) => Some(&mut it.idempotency_key),
+        Call::GiveConsent(it) => Some(&mut it.idempotency_key),
+        Call::RedeemCode(it) => Some(&mut it.idempotency_key),
         _ => None,
     }
 }

@@ -11,8 +11,8 @@ use banyan_wire::json::residence::{CorrectedRelation, Residence, ShortStay, Stay
 use banyan_wire::json::statistics::{MonthlyReport, Statistics};
 use banyan_wire::json::units::{Part, Quality, Reform, Unit};
 use banyan_wire::json::{
-    Accepted, AsOf, Person, access, cards, differences, directory, feed, identification, token,
-    word,
+    Accepted, AsOf, Person, access, cards, consent, differences, directory, feed, identification,
+    token, word,
 };
 use banyan_wire::v1::call::Method;
 use banyan_wire::v1::{self, ErrorDetail, batch_answer, outcome};
@@ -162,6 +162,7 @@ shapes! {
     ChangeCustomersResponse as v1::ChangeCustomersResponse = Ok(it);
     ListFollowersResponse as feed::Followers = Ok(Self::Shape::of(it));
     ChangeFollowerResponse as v1::ChangeFollowerResponse = Ok(it);
+    GiveConsentResponse as consent::ConsentGiven = Ok(Self::Shape::of(it));
     ApproveIdentificationResponse as identification::SearchApproved = Ok(Self::Shape::of(it));
     IdentifyResponse as identification::Identification = Ok(Self::Shape::of(it));
     ListAttachmentsResponse as Attachments = Ok(Self::Shape::of(&it));
@@ -289,6 +290,10 @@ shapes! {
         pins: Vec<String> = it.pins,
         listings: Vec<feed::Listing> = each(&it.listings, feed::Listing::of),
         cursor: Option<String> = given(it.cursor),
+    }
+    RedeemCodeResponse => Redeemed {
+        id_token: String = it.id_token,
+        purpose: String = it.purpose,
     }
     ListImportsResponse => ImportPage {
         imports: Vec<ImportSummary> = each(&it.imports, ImportSummary::of),
