@@ -29,7 +29,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use cards::biometric;
 use civil::{birth, death, link};
 use cluster::{backup, digest, drill, job, key, leader, member, pki, recover, upgrade, verify};
-use dev::{demo, synth};
+use dev::{bank, demo, synth};
 use mistakes::duplicate;
 use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::stat::{Mode, umask};
@@ -132,7 +132,7 @@ enum Noun {
     /// Webhooks
     #[command(subcommand)]
     Subscription(subscription::Command),
-    /// Persons whom your change feed follows
+    /// Persons whom your change feed follows, and their consents
     #[command(subcommand)]
     Customer(customer::Command),
     /// Signed extracts, notices and confirmations
@@ -196,6 +196,8 @@ enum Noun {
     Pki(pki::Command),
     /// Run an end-to-end demo and check the system's guarantees
     Demo(demo::Demo),
+    /// Serve an example bank that a citizen of a local cluster can sign in to, until interrupted
+    ExampleBank(bank::Bank),
     /// Print a one-time link to the web console, and serve it until interrupted
     Console(console::Console),
     /// Explain an error code
@@ -332,6 +334,7 @@ async fn run(cli: Cli) -> Result<Exit, Failure> {
         Noun::Drill(command) => drill::run(global, command).await,
         Noun::Pki(command) => pki::run(global, &command),
         Noun::Demo(command) => demo::run(global, command).await,
+        Noun::ExampleBank(command) => Box::pin(bank::run(global, &command)).await,
         Noun::Console(command) => Box::pin(console::run(global, &command)).await,
         Noun::Explain(command) => explain::run(global, &command),
         Noun::Schema(command) => shell::schema::run(global, &command),
@@ -456,6 +459,7 @@ mod tests {
             "application refuse",
             "application invite",
             "application consent",
+            "customer consent",
             "outbox retry",
             "outbox withdraw",
             "outbox import",

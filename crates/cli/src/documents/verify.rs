@@ -227,7 +227,7 @@ fn scanned(source: &str) -> Result<String, Failure> {
     Ok(decode(&bytes))
 }
 
-fn read(name: &str, opened: io::Result<impl Read>) -> Result<Vec<u8>, Failure> {
+pub(crate) fn read(name: &str, opened: io::Result<impl Read>) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     let length = opened
         .and_then(|it| it.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes))

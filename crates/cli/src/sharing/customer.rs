@@ -1,4 +1,4 @@
-//! `banyan customer`: the persons whom an organisation follows in the change feed.
+//! `banyan customer`: the persons whom an organisation follows, and their consents.
 
 use banyan_wire::json::date;
 use banyan_wire::json::feed::{Followers, Listing};
@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::consent::{self, Child};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::freshness::Freshness;
@@ -28,19 +29,22 @@ pub(crate) enum Command {
         /// The person's birth date, if the purpose requires it
         #[arg(long, value_name = "DATE", requires = "name")]
         birth_date: Option<String>,
+        /// Number of the form that the person has signed, if the purpose needs consent
+        #[arg(long, value_name = "NUMBER")]
+        consent_form: Option<String>,
     },
     /// Stop following a person
     Remove(Target),
-    /// Print the current PINs of all customers
+    /// Print the current PINs of all customers, with their consents
     List {
-        /// A purpose whose feed has customers only
+        /// A purpose that needs consent, or whose feed has customers only
         #[arg(long, value_name = "ID")]
         purpose: String,
         /// Whose list, for an auditor or the centre
         #[arg(long, value_name = "ID")]
         organisation: Option<String>,
     },
-    /// List the organisations that follow a person
+    /// List the organisations that follow a person, and the person's consents
     Followers {
         /// Personal identification number; `-` reads it from standard input [default: your own]
         #[arg(value_name = "PIN")]
@@ -48,7 +52,9 @@ pub(crate) enum Command {
         #[command(flatten)]
         freshness: Freshness,
     },
-    /// As a citizen, make an organisation stop following you
+    /// As a citizen, see what an organisation asks for, and consent to it
+    Consent(consent::Give),
+    /// As a citizen, withdraw a consent, or make an organisation stop following you
     End(Follower),
     /// As a citizen, let an organisation follow you again
     Allow(Follower),
@@ -62,6 +68,8 @@ pub(crate) struct Follower {
     /// The purpose under which it follows you
     #[arg(long, value_name = "ID")]
     purpose: String,
+    #[command(flatten)]
+    child: Child,
 }
 
 #[derive(Debug, Args)]
@@ -69,7 +77,7 @@ pub(crate) struct Target {
     /// Personal identification number; `-` reads it from standard input
     #[arg(value_name = "PIN")]
     pin: String,
-    /// A purpose whose feed has customers only
+    /// A purpose that needs consent, or whose feed has customers only
     #[arg(long, value_name = "ID")]
     purpose: String,
 }
@@ -84,6 +92,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             return list(global, purpose, organisation.unwrap_or_default()).await;
         }
         Command::Followers { pin, freshness } => return followers(global, pin, &freshness).await,
+        Command::Consent(give) => return consent::give(global, give).await,
         Command::End(it) => return decide(global, it, v1::FollowerAction::End).await,
         Command::Allow(it) => return decide(global, it, v1::FollowerAction::Allow).await,
         Command::Remove(target) => {
@@ -93,12 +102,14 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
             target,
             name,
             birth_date,
+            consent_form,
         } => {
             request.purpose = target.purpose;
             request.add.push(v1::Customer {
                 pin: pin(&target.pin)?,
                 name: name.and_then(|it| faults.name("--name", &it)),
                 birth_date: birth_date.and_then(|it| faults.date("--birth-date", &it)),
+                consent_form: consent_form.unwrap_or_default(),
             });
         }
     }
@@ -157,14 +168,25 @@ async fn list(global: &Global, purpose: String, organisation: String) -> Result<
             .list_customers(session.node.as_deref(), request.clone());
         let page = page.await?.answer;
         pins.extend(page.pins);
-        listings.extend(page.listings.iter().map(Listing::of));
+        listings.extend(page.listings);
         request.cursor = page.cursor;
         if request.cursor.is_empty() {
             break;
         }
     }
-    let all = Customers { pins, listings };
-    global.output().answer(&all, || all.pins.join("\n"));
+    let all = Customers {
+        pins,
+        listings: listings.iter().map(Listing::of).collect(),
+    };
+    global.output().answer(&all, || {
+        let mut lines = all.pins.clone();
+        for (line, listing) in lines.iter_mut().zip(&listings) {
+            if let Some(given) = &listing.consent {
+                *line += &format!("  {}", consent::standing(given).join("; "));
+            }
+        }
+        lines.join("\n")
+    });
     Ok(Exit::Done)
 }
 
@@ -191,7 +213,7 @@ async fn followers(
                 Some(it) => format!("since {}", moment::local(it.listed_ms)),
                 None => "ended by the citizen".to_owned(),
             };
-            if let Some(day) = it.listing.and_then(|it| it.last_day) {
+            if let Some(day) = it.listing.as_ref().and_then(|listing| listing.last_day) {
                 state += &format!("\nuntil {}", date(&day));
             }
             rows.add_row([
@@ -201,11 +223,15 @@ async fn followers(
                 state,
             ]);
         }
-        format!(
-            "{}\n{}",
-            text_of(&rows),
-            as_of::sentence(all.as_of.as_ref())
-        )
+        let mut parts = Vec::new();
+        if !all.followers.is_empty() || all.consents.is_empty() {
+            parts.push(text_of(&rows));
+        }
+        if !all.consents.is_empty() {
+            parts.push(consent::table(&all.consents));
+        }
+        let age = as_of::sentence(all.as_of.as_ref());
+        format!("{}\n{age}", parts.join("\n\n"))
     });
     Ok(Exit::Done)
 }
@@ -219,6 +245,7 @@ async fn decide(
         action: action.into(),
         organisation: follower.organisation,
         purpose: follower.purpose,
+        pin: follower.child.pin()?,
     };
     let session = Session::open(global, Usual::Nobody)?;
     let response = session

@@ -1,5 +1,7 @@
 //! What `banyan org` and `banyan purpose` share: listing, creating and changing entries.
 
+mod client_keys;
+mod consent_notes;
 pub(crate) mod organisation;
 pub(crate) mod purpose;
 
@@ -13,7 +15,7 @@ use crate::shell::failure::Failure;
 use crate::shell::freshness::Freshness;
 use crate::shell::global::Global;
 use crate::shell::input::Faults;
-use crate::shell::output::{card_table, text_of};
+use crate::shell::output::{card_table, note, text_of};
 use crate::shell::paper::RESOLUTION;
 use crate::shell::session::{Session, Usual};
 use crate::shell::write::{Filing, submit};
@@ -71,8 +73,25 @@ type Edit<'a> = &'a (dyn Fn(&mut DirectoryEntry) + Sync);
 
 impl Target {
     async fn create(&self, global: &Global, edit: Edit<'_>) -> Result<Exit, Failure> {
-        let command = self.command(&v1::DirectoryVersion::default(), edit)?;
-        submit(global, &self.filing.write, command).await
+        self.send(global, &v1::DirectoryVersion::default(), edit)
+            .await
+    }
+
+    /// Submits the edited entry, and says what that means for consents.
+    async fn send(
+        &self,
+        global: &Global,
+        base: &v1::DirectoryVersion,
+        edit: Edit<'_>,
+    ) -> Result<Exit, Failure> {
+        let exit = submit(global, &self.filing.write, self.command(base, edit)?).await?;
+        let before = base.entry.clone().unwrap_or_default();
+        let mut after = before.clone();
+        edit(&mut after);
+        for text in consent_notes::of(&before, &after) {
+            note(&text);
+        }
+        Ok(exit)
     }
 
     /// Edits the current version. The registry rejects the result if that has changed meanwhile.
@@ -95,12 +114,9 @@ impl Target {
             };
             for base in &history[1..] {
                 let earlier = self.command(base, edit)?;
-                let tried = session
-                    .client
-                    .submit_with(key, earlier.clone(), &options)
-                    .await?;
+                let tried = session.client.submit_with(key, earlier, &options).await?;
                 if tried.outcome.replayed {
-                    return submit(global, &self.filing.write, earlier).await;
+                    return self.send(global, base, edit).await;
                 }
             }
         }
@@ -114,7 +130,7 @@ impl Target {
                 "this would not change the account, so nothing was sent",
             ));
         }
-        submit(global, &self.filing.write, command).await
+        self.send(global, &history[0], edit).await
     }
 
     /// Submits the pending change as this officer, or the entry as it is.
@@ -178,7 +194,7 @@ impl Target {
     }
 }
 
-fn latest() -> v1::Consistency {
+pub(crate) fn latest() -> v1::Consistency {
     v1::Consistency {
         level: Some(Level::Linearizable(v1::Linearizable {})),
         forward: true,
@@ -193,7 +209,7 @@ fn set<T: Clone>(field: &mut T, option: Option<&T>) {
 }
 
 /// All pages. With an `id`, there is at least one entry.
-async fn fetch(
+pub(crate) async fn fetch(
     session: &Session,
     kind: DirectoryKind,
     id: Option<String>,
@@ -310,9 +326,19 @@ pub(crate) fn describe(entry: &DirectoryEntry) -> String {
     }
     if let Some(it) = &entry.terms {
         line("office: ", &it.office);
+        for address in &it.redirect_uris {
+            line("redirects to: ", address);
+        }
+        for key in &it.client_keys {
+            line("client key: ", &client_keys::describe(key));
+        }
     }
     if let Some(it) = &entry.purpose {
-        line("", &format!("{} ({})", it.title, it.legal_basis));
+        let basis = match consent_notes::needs_consent(entry) {
+            true => "needs consent",
+            false => &it.legal_basis,
+        };
+        line("", &format!("{} ({basis})", it.title));
         line("releases: ", &it.released.join(", "));
         line("verifies: ", &it.verified.join(", "));
         if it.biometric_verify {
@@ -322,7 +348,9 @@ pub(crate) fn describe(entry: &DirectoryEntry) -> String {
             line("allows: ", "fingerprint identification");
         }
         let terms = entry.terms.clone().unwrap_or_default();
+        line("consent after sign-in with: ", &terms.assurance.join(", "));
         for (is_set, label, text) in [
+            (terms.paper_consent, "allows: ", "consent on paper"),
             (terms.card_status, "allows: ", "card status"),
             (
                 terms.max_staleness_seconds > 0,

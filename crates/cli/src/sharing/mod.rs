@@ -1,5 +1,6 @@
 //! What other bodies may know: the directory, queries and the change feed.
 
+mod consent;
 pub(crate) mod customer;
 pub(crate) mod directory;
 pub(crate) mod events;

@@ -69,6 +69,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         Code::CorrectionPending | Code::CorrectionNotOpen => "banyan correction list",
         Code::AttachmentRefused => "banyan attachment list --help",
         Code::ApplicationRefused => "banyan application list",
+        Code::ConsentRefused => "banyan explain BNY-0386",
         Code::MoveRefused => "banyan move list",
         Code::NotQueueable => "banyan explain BNY-0123",
         Code::OutboxFull | Code::OutboxItemState | Code::OutboxItemHeld => "banyan outbox list",

@@ -113,6 +113,7 @@ const ROWS: &[Row] = rows! {
     "customer add|remove" => v1::ChangeCustomersResponse;
     "customer list" => customer::Customers;
     "customer followers" => json::feed::Followers;
+    "customer consent" => json::consent::ConsentGiven;
     "customer end|allow" => v1::ChangeFollowerResponse;
     "document issue" => documents::Issued<'_>;
     "document verify" => documents::verify::Shape<'_>;
@@ -175,7 +176,7 @@ const ROWS: &[Row] = rows! {
     "pki issue|renew|revoke|abis" => pki::lifecycle::Shape;
     "pki document-key" => pki::document_key::Shape<'_>;
     "demo" => banyan_drill::reports::demo_report::Report, demo::Plan;
-    "console" => console::Link;
+    "console, example-bank" => console::Link;
     "explain" => explain::Page, explain::Codes<explain::Summary>, explain::Codes<explain::Entry>;
     "error" => Envelope<'_>;
 };

@@ -1,9 +1,11 @@
 //! `banyan org`: organisations and their officers.
 
+use std::path::PathBuf;
+
 use banyan_wire::v1::{DirectoryEntry, DirectoryKind};
 use clap::{Args, Subcommand};
 
-use super::{Common, Target, set};
+use super::{Common, Target, client_keys, set};
 use crate::shell::exit::Exit;
 use crate::shell::failure::Failure;
 use crate::shell::global::Global;
@@ -28,7 +30,7 @@ pub(crate) enum OfficerCommand {
     /// Add an officer or system to an organisation
     #[command(mut_arg("org", |it| it.required(true)), mut_arg("role", |it| it.required(true)))]
     Add(Officer),
-    /// Change an officer's organisation, role or subject
+    /// Change an officer's organisation, role or sign-in
     Update(Officer),
     /// Approve another officer's change to an account, as `list` shows it
     Approve {
@@ -71,6 +73,12 @@ pub(crate) struct Officer {
     /// The only office code under which the officer may make entries; empty for any
     #[arg(long, value_name = "CODE")]
     office_code: Option<String>,
+    /// Where an agency gets the codes of "Sign in with Banyan"; repeat it to give all addresses; without a value, none
+    #[arg(long, value_name = "URL", num_args = 0..=1)]
+    redirect_uri: Option<Vec<String>>,
+    /// A public JWK or JWK Set for `private_key_jwt`; repeat it to give all keys; without a value, none
+    #[arg(long, value_name = "FILE", num_args = 0..=1)]
+    client_key: Option<Vec<PathBuf>>,
     #[command(flatten)]
     target: Target,
 }
@@ -84,7 +92,14 @@ impl Organisation {
 }
 
 impl Officer {
-    fn edit(&self, entry: &mut DirectoryEntry) {
+    fn keys(&self) -> Result<Option<Vec<String>>, Failure> {
+        self.client_key
+            .as_deref()
+            .map(client_keys::read)
+            .transpose()
+    }
+
+    fn edit(&self, keys: Option<&Vec<String>>, entry: &mut DirectoryEntry) {
         let it = entry.officer.get_or_insert_default();
         set(&mut it.organisation, self.org.as_ref());
         set(&mut it.role, self.role.as_ref());
@@ -93,12 +108,11 @@ impl Officer {
         }
         set(&mut it.area, self.area.as_ref());
         set(&mut it.subject, self.subject.as_ref());
-        if let Some(office) = &self.office_code {
-            entry
-                .terms
-                .get_or_insert_default()
-                .office
-                .clone_from(office);
+        if self.office_code.is_some() || self.redirect_uri.is_some() || keys.is_some() {
+            let terms = entry.terms.get_or_insert_default();
+            set(&mut terms.office, self.office_code.as_ref());
+            set(&mut terms.redirect_uris, self.redirect_uri.as_ref());
+            set(&mut terms.client_keys, keys);
         }
     }
 }
@@ -117,7 +131,9 @@ async fn officer(global: &Global, command: OfficerCommand) -> Result<Exit, Failu
     let kind = DirectoryKind::Officer;
     match command {
         OfficerCommand::Add(new) => {
-            let exit = new.target.create(global, &|it| new.edit(it)).await?;
+            let keys = new.keys()?;
+            let edit = |entry: &mut DirectoryEntry| new.edit(keys.as_ref(), entry);
+            let exit = new.target.create(global, &edit).await?;
             if new.role.as_deref() == Some("agency") && new.subject.iter().any(|it| !it.is_empty())
             {
                 note(
@@ -126,7 +142,11 @@ async fn officer(global: &Global, command: OfficerCommand) -> Result<Exit, Failu
             }
             Ok(exit)
         }
-        OfficerCommand::Update(new) => new.target.change(global, kind, &|it| new.edit(it)).await,
+        OfficerCommand::Update(new) => {
+            let keys = new.keys()?;
+            let edit = |entry: &mut DirectoryEntry| new.edit(keys.as_ref(), entry);
+            new.target.change(global, kind, &edit).await
+        }
         OfficerCommand::Approve {
             expected_version,
             target,

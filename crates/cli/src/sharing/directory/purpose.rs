@@ -27,9 +27,18 @@ pub(crate) struct Purpose {
     /// Name that citizens see in their access log
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// The law that permits the queries
+    /// The law that permits the queries; a purpose without one needs each citizen's consent
     #[arg(long, value_name = "TEXT")]
     legal_basis: Option<String>,
+    /// Remove the legal basis, so that the purpose needs each citizen's consent
+    #[arg(long, conflicts_with = "legal_basis")]
+    needs_consent: bool,
+    /// All `acr` values of the sign-ins with which a citizen can consent, or `certificate`; without a value, none [initially: none]
+    #[arg(long, value_name = "ACR", value_delimiter = ',', num_args = 0..=1)]
+    assurance: Option<Vec<String>>,
+    /// Whether the organisation can record a consent by the number of its form [initially: false]
+    #[arg(long, value_name = "BOOL")]
+    paper_consent: Option<bool>,
     /// All fields that are returned in full, such as name,life_status,death_date; without a value, none
     #[arg(long, value_name = "FIELD", value_delimiter = ',', num_args = 0..=1)]
     released: Option<Vec<String>>,
@@ -66,7 +75,7 @@ pub(crate) struct Purpose {
     /// Whether a query can ask if the person's card is valid [initially: false]
     #[arg(long, value_name = "BOOL")]
     card_status: Option<bool>,
-    /// How old the data behind an answer may be; callers can only tighten it. With 0, it is 30 unless the caller states another bound [initially: 0]
+    /// How old the data behind an answer may be; callers can only tighten it. With 0, it is 30 unless the caller states another bound, and 5 under consent [initially: 0]
     #[arg(long, value_name = "SECONDS")]
     max_staleness_seconds: Option<u32>,
     /// Whether a query can name the person by CMND [initially: false]
@@ -78,7 +87,7 @@ pub(crate) struct Purpose {
     /// Whether the change feed has only the organisation's listed customers [initially: false]
     #[arg(long, value_name = "BOOL")]
     customers_only: Option<bool>,
-    /// Days until a customer's listing expires unless it is added again; required with --customers-only
+    /// Days until a customer's listing expires unless it is added again; required with --customers-only. A consent lasts this long, or else 365 days
     #[arg(long, value_name = "DAYS")]
     listing_days: Option<u32>,
     /// Only true: citizens can always end their own listing
@@ -92,12 +101,13 @@ pub(crate) struct Purpose {
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-enum Example {
+pub(crate) enum Example {
     Tax,
     Justice,
     OneStop,
     Police,
     Portal,
+    BankAccount,
 }
 
 fn template(title: &str, legal_basis: &str, released: &str, verified: &str) -> v1::Purpose {
@@ -115,7 +125,7 @@ fn template(title: &str, legal_basis: &str, released: &str, verified: &str) -> v
 }
 
 impl Example {
-    fn purpose(self) -> v1::Purpose {
+    pub(crate) fn purpose(self) -> v1::Purpose {
         match self {
             Self::Tax => template(
                 "Xác minh người nộp thuế",
@@ -150,6 +160,26 @@ impl Example {
                     "",
                 )
             },
+            Self::BankAccount => v1::Purpose {
+                biometric_verify: true,
+                feed: Some(v1::FeedGrant {
+                    kinds: [
+                        EventKind::DeathRecorded,
+                        EventKind::PersonCorrected,
+                        EventKind::PersonChanged,
+                    ]
+                    .map(|kind| kind.label().into())
+                    .into(),
+                    area: "all".into(),
+                    daily_limit: 100_000,
+                }),
+                ..template(
+                    "Mở tài khoản ngân hàng",
+                    "",
+                    "name birth_date sex nationalities permanent_residence life_status",
+                    "",
+                )
+            },
             Self::Police => v1::Purpose {
                 identity_required: false,
                 daily_limit: 1_000,
@@ -172,6 +202,7 @@ impl Example {
 impl Purpose {
     fn edit(&self, entry: &mut DirectoryEntry) {
         let mut terms = entry.terms.clone().unwrap_or_default();
+        terms.card_status |= matches!(self.example, Some(Example::BankAccount));
         set(&mut terms.card_status, self.card_status.as_ref());
         set(
             &mut terms.max_staleness_seconds,
@@ -181,6 +212,8 @@ impl Purpose {
         set(&mut terms.fold_names, self.fold_names.as_ref());
         set(&mut terms.customers_only, self.customers_only.as_ref());
         set(&mut terms.listing_days, self.listing_days.as_ref());
+        set(&mut terms.assurance, self.assurance.as_ref());
+        set(&mut terms.paper_consent, self.paper_consent.as_ref());
         let is_portal = self.example.map(|it| matches!(it, Example::Portal));
         set(
             &mut terms.files_applications,
@@ -195,6 +228,9 @@ impl Purpose {
         set(it, self.example.map(Example::purpose).as_ref());
         set(&mut it.title, self.title.as_ref());
         set(&mut it.legal_basis, self.legal_basis.as_ref());
+        if self.needs_consent {
+            it.legal_basis.clear();
+        }
         set(&mut it.released, self.released.as_ref());
         set(&mut it.verified, self.verified.as_ref());
         set(&mut it.identity_required, self.identity_required.as_ref());
