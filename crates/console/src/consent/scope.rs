@@ -19,7 +19,12 @@ pub(crate) fn further(page: &Page, scope: &ConsentScope) -> Vec<String> {
         .kinds
         .iter()
         .filter(|kind| *kind != EventKind::ListingEnded.label());
-    let events = ui::join("; ", kinds.map(|kind| page.label("admin.event", kind)));
+    let labels = kinds.map(|kind| {
+        page.language
+            .find(&format!("admin.event.{kind}"))
+            .unwrap_or(kind)
+    });
+    let events = ui::join("; ", labels);
     let verified = fields(page, &scope.verified);
     let lines = [
         (

@@ -9,6 +9,7 @@ use maud::{Html, html};
 
 use super::{CITIZENS, accesses, followers};
 use crate::consent::scope;
+use crate::failure::is_temporary;
 use crate::{Failure, Input, Page, Reply, person, ui};
 
 pub(super) const PATH: &str = "/console/me/consents";
@@ -66,8 +67,13 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
             purpose: input.get("purpose").to_owned(),
             pin: whose(&page, &input).await?,
         };
-        let changed = page.call(request).await?.changed;
-        let query = if changed { "?withdrawn=1" } else { "" };
+        let query = match page.call(request).await {
+            Ok(response) if response.changed => "?withdrawn=1",
+            Ok(_) => "",
+            // Reloading an error page would not send the withdrawal again.
+            Err(detail) if is_temporary(&detail) => "?unconfirmed=1",
+            Err(detail) => return Err(detail.into()),
+        };
         return Ok(ui::redirect(&format!("{PATH}{query}")));
     }
     let own = followers::read(&page, "").await?.consents;
@@ -81,6 +87,7 @@ pub(super) async fn show(page: Page, input: Input) -> Reply {
     let body = html! {
         .narrow {
             @if input.checked("withdrawn") { p.notice.good role="status" { (page.t("consent.withdrawn")) } }
+            @if input.checked("unconfirmed") { p.notice.bad role="alert" { (page.t("consent.not_withdrawn")) } }
             p.lead { (page.t("consent.lead")) }
             @if own.is_empty() && of_children.is_empty() { p.empty { (page.t("consent.none")) } }
             (list(&page, &own, None))

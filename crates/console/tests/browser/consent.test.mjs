@@ -176,19 +176,22 @@ test("a citizen consents and withdraws", async (t) => {
     await cluster.api("commands", {
       command: { office: "C06", legal_basis: "birth_registration", document, register_birth: birth },
     });
+    // This provider revokes a refresh token at the next sign-in, so the session must need none.
+    await fetch(`${upstream}/test/lifetime?seconds=3600`);
     await follow(page, "Citizen sign-in");
     await logIn();
     await page.goto(request({ on_behalf_of: "child" }));
     await logIn();
     await inspectBoth(page, "consent-children");
-    await visit(page, "Lê Na", "consent-child");
+    await follow(page, "Lê Na");
+    await inspect(page, "consent-child");
     await shows(page, /details of your child, Lê Na/);
     assert.ok((await leave("Agree")).code);
   });
 
   await t.test("the portal shows what was read, and withdraws in one step", async () => {
     const identity = { pin: CITIZEN, name: { family: "Lê", given: "Bình" }, birth_date: "1991-02-02" };
-    await cluster.api("query", { purpose: "account", ...identity }, CLIENT);
+    await cluster.api("persons/query", { purpose: "account", ...identity }, CLIENT);
     await page.goto(`${issuer}/console`);
     await visit(page, "See or withdraw your consents", "consents");
     await shows(page, /Sen In force[^]*after signing in[^]*For your child, Lê Na[^]*by a parent/);

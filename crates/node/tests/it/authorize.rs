@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::api::{Api, BANK, CENTRE, WARD, data, day, eventually, name, vinh, with};
+use super::api::{AUDITOR, Api, BANK, CENTRE, WARD, data, day, name, vinh, with};
 use super::console::{get, page, post};
 use super::http_edge::{connect_to, send};
 
@@ -71,7 +71,7 @@ fn answer(api: &Api, who: &str, shown: &str, answer: &str, origin: &str) -> Stri
 }
 
 fn states(api: &Api, pin: &str) -> Vec<Value> {
-    let listed = api.ok(MOTHER, "/followers/list", &json!({"pin": pin}));
+    let listed = api.ok(AUDITOR, "/followers/list", &json!({"pin": pin}));
     let consents = listed["consents"].as_array().into_iter().flatten();
     consents.map(|consent| consent["state"].clone()).collect()
 }
@@ -85,7 +85,7 @@ fn purpose(released: &[&str]) -> Value {
 fn a_citizen_answers_a_valid_request_and_withdraws_in_the_portal() {
     let api = Api::start(1, "[consent]\nissuer = \"https://id.example\"\n");
     let mother = api.person(data("An", "1990-02-03", "female", &vinh()));
-    api.person(data("Ba", "1970-04-05", "male", &vinh()));
+    let stranger = api.person(data("Ba", "1970-04-05", "male", &vinh()));
     let other = |id: &str, more| json!({"id": id, "purpose": with(json!({"title": id, "daily_limit": 9, "miss_limit": 9}), more)});
     for entry in [
         purpose(&["name"]),
@@ -101,9 +101,10 @@ fn a_citizen_answers_a_valid_request_and_withdraws_in_the_portal() {
     }
     an_unregistered_address_is_never_used(&api);
     other_faults_go_to_the_client(&api);
-    only_an_answer_from_the_page_counts(&api, &mother);
+    // Each view and answer counts as a write, of which a citizen has ten in ten seconds.
+    only_an_answer_from_the_page_counts(&api, &stranger);
+    a_paper_consent_is_shown_as_an_assertion(&api, &mother);
     a_parent_acts_for_a_child(&api, &mother);
-    a_paper_consent_is_shown_as_an_assertion(&api);
 }
 
 fn an_unregistered_address_is_never_used(api: &Api) {
@@ -201,42 +202,67 @@ fn other_faults_go_to_the_client(api: &Api) {
 
 fn only_an_answer_from_the_page_counts(api: &Api, pin: &str) {
     let valid = query(json!({}));
-    let shown = ask(api, MOTHER, &valid);
+    let shown = ask(api, STRANGER, &valid);
     for part in [
         "frame-ancestors 'none'",
         "referrer-policy: same-origin",
         "cache-control: no-store",
         "Bank asks for your details",
         "Open &lt;an&gt; account",
-        "Tạ Đình An",
+        "Tạ Đình Ba",
     ] {
         assert!(shown.contains(part), "{part}: {shown}");
     }
-    assert!(!shown.contains("03/02/1990"));
+    assert!(!shown.contains("05/04/1970"));
     let key = after(&shown, "name=\"key\" value=\"");
     let linked = format!("authorize/answer?{valid}&answer=agree&key={key}&version=1");
-    assert_eq!(get(api, 0, MOTHER, &linked).0, 200);
+    assert_eq!(get(api, 0, STRANGER, &linked).0, 200);
     for origin in ["", "Origin: https://bank.example\r\n"] {
-        assert_eq!(&answer(api, MOTHER, &shown, "agree", origin)[9..12], "403");
+        assert_eq!(
+            &answer(api, STRANGER, &shown, "agree", origin)[9..12],
+            "403"
+        );
     }
-    let declined = location(&answer(api, MOTHER, &shown, "decline", ORIGIN));
+    let declined = location(&answer(api, STRANGER, &shown, "decline", ORIGIN));
     assert_eq!(declined, format!("{REDIRECT}?error=access_denied&{ENDING}"));
 
     assert_eq!(
         api.entry(CENTRE, 1, purpose(&["name", "birth_date"])).0,
         200
     );
-    let shown = answer(api, MOTHER, &shown, "agree", ORIGIN);
+    let shown = answer(api, STRANGER, &shown, "agree", ORIGIN);
     assert!(
-        shown.contains("has changed") && shown.contains("03/02/1990"),
+        shown.contains("has changed") && shown.contains("05/04/1970"),
         "{shown}"
     );
     assert!(states(api, pin).is_empty());
     for _ in 0..2 {
-        let address = location(&answer(api, MOTHER, &shown, "agree", ORIGIN));
+        let address = location(&answer(api, STRANGER, &shown, "agree", ORIGIN));
         assert!(address.starts_with(&format!("{REDIRECT}?code=")) && address.ends_with(ENDING));
     }
     assert_eq!(states(api, pin), ["live"]);
+}
+
+fn a_paper_consent_is_shown_as_an_assertion(api: &Api, pin: &str) {
+    let row =
+        json!({"pin": pin, "name": name("An"), "birth_date": "1990-02-03", "consent_form": "F-7"});
+    api.ok(
+        BANK,
+        "/customers/change",
+        &json!({"purpose": "account", "add": [row]}),
+    );
+    assert!(page(api, MOTHER, "me/home").contains("read your details: Bank."));
+    assert!(
+        page(api, MOTHER, "me/consents").contains("states that it holds a signed form, number F-7")
+    );
+    assert!(
+        page(
+            api,
+            CENTRE,
+            "admin/customers?organisation=bank&purpose=account"
+        )
+        .contains("F-7")
+    );
 }
 
 fn a_parent_acts_for_a_child(api: &Api, mother: &str) {
@@ -263,12 +289,15 @@ fn a_parent_acts_for_a_child(api: &Api, mother: &str) {
         "me/consents/{}?child=3",
         listed["consents"][0]["id"].as_str().unwrap()
     );
-    eventually("the read is listed", || {
-        page(api, MOTHER, &reads).find("Viewed:")
-    });
+    assert_eq!(
+        api.accesses(AUDITOR, json!({"pin": child, "organisation": "bank"}))
+            .len(),
+        2
+    );
+    assert!(page(api, MOTHER, &reads).contains("Viewed: details allowed"));
     let seen = api.pages(MOTHER, "/access/list", json!({"pin": child}));
     assert!(
-        seen.iter().all(|read| read["purpose"] == "account"),
+        seen.len() == 1 && seen[0]["purpose"] == "account",
         "{seen:?}"
     );
     assert_eq!(
@@ -290,29 +319,5 @@ fn a_parent_acts_for_a_child(api: &Api, mother: &str) {
     assert_eq!(
         [states(api, child), states(api, mother)],
         [["withdrawn"], ["live"]]
-    );
-}
-
-fn a_paper_consent_is_shown_as_an_assertion(api: &Api) {
-    let pin = api.ok(STRANGER, "/whoami", &json!({}))["pin"].take();
-    let row =
-        json!({"pin": pin, "name": name("Ba"), "birth_date": "1970-04-05", "consent_form": "F-7"});
-    api.ok(
-        BANK,
-        "/customers/change",
-        &json!({"purpose": "account", "add": [row]}),
-    );
-    assert!(page(api, STRANGER, "me/home").contains("read your details: Bank."));
-    assert!(
-        page(api, STRANGER, "me/consents")
-            .contains("states that it holds a signed form, number F-7")
-    );
-    assert!(
-        page(
-            api,
-            CENTRE,
-            "admin/customers?organisation=bank&purpose=account"
-        )
-        .contains("F-7")
     );
 }
