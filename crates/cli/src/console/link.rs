@@ -60,7 +60,7 @@ impl OneTimeLink {
     }
 }
 
-fn secret() -> String {
+pub(crate) fn secret() -> String {
     hex::encode(rand::make_rng::<StdRng>().random::<[u8; 24]>())
 }
 

@@ -4,10 +4,10 @@
 //! `Host` and `Origin`, and uses the principal's credential only for the browser that opened the link.
 
 mod copies;
-mod link;
+pub(crate) mod link;
 mod upstream;
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -53,6 +53,8 @@ struct Proxy {
     /// The cookie's name, with `=`.
     cookie: String,
     link: Mutex<OneTimeLink>,
+    /// Where every link leads, instead of the console.
+    home: Option<String>,
     upstream: Upstream,
     output: Output,
 }
@@ -64,9 +66,12 @@ pub(super) struct Link {
 }
 
 pub(crate) async fn run(global: &Global, arguments: &Console) -> Result<Exit, Failure> {
-    let upstream =
-        Upstream::connect(Session::open(global, Usual::Nobody)?, global.deadline()).await?;
-    let port = arguments.port.unwrap_or(0);
+    let (listener, _) = listen(arguments.port.unwrap_or(0)).await?;
+    serve(global, listener, arguments.idle_timeout, None).await
+}
+
+/// Listens on loopback.
+pub(crate) async fn listen(port: u16) -> Result<(TcpListener, SocketAddr), Failure> {
     let failed = |error| {
         Failure::new(
             Exit::Unavailable,
@@ -77,10 +82,25 @@ pub(crate) async fn run(global: &Global, arguments: &Console) -> Result<Exit, Fa
         .await
         .map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
+    Ok((listener, address))
+}
+
+/// Prints the link and runs the proxy.
+pub(crate) async fn serve(
+    global: &Global,
+    listener: TcpListener,
+    idle_timeout: Duration,
+    home: Option<String>,
+) -> Result<Exit, Failure> {
+    let upstream =
+        Upstream::connect(Session::open(global, Usual::Nobody)?, global.deadline()).await?;
+    let failed = |error: std::io::Error| Failure::because(Exit::Unavailable, &error);
+    let address = listener.local_addr().map_err(failed)?;
     let proxy = Proxy {
         host: address.to_string(),
         cookie: format!("{COOKIE_PREFIX}{}=", address.port()),
-        link: Mutex::new(OneTimeLink::new(arguments.idle_timeout)),
+        link: Mutex::new(OneTimeLink::new(idle_timeout)),
+        home,
         upstream,
         output: global.output(),
     };
@@ -115,6 +135,7 @@ async fn respond(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
             .filter(|_| head.method == Method::GET)
             .and_then(|key| proxy.link().open(key, Instant::now()));
         let resume = session.as_ref().and_then(|_| proxy.link().last_page.take());
+        let resume = proxy.home.clone().or(resume);
         let cookie = session.map(|it| {
             [(
                 header::SET_COOKIE,

@@ -1,4 +1,5 @@
-//! The demo and synthetic data.
+//! The demo, the example bank and synthetic data.
 
+pub(crate) mod bank;
 pub(crate) mod demo;
 pub(crate) mod synth;

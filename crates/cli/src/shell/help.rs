@@ -26,7 +26,7 @@ const GROUPS: &[(&str, &str)] = &[
         "For cluster operators",
         "deploy cluster leader member upgrade backup key job recover digest verify drill pki",
     ),
-    ("For developers", "demo synth"),
+    ("For developers", "demo example-bank synth"),
     (
         "For everyone",
         "console whoami explain schema completions help",

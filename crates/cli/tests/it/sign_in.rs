@@ -26,13 +26,13 @@ const CENTRE: &str =
     "--cert cluster/pki/clients/centre@central.pem --key cluster/pki/clients/centre@central.key";
 
 /// A process that prints its URL and runs until it is dropped.
-struct Server {
+pub(crate) struct Server {
     child: Child,
-    url: String,
+    pub(crate) url: String,
 }
 
 impl Server {
-    fn start(command: &mut Command) -> Self {
+    pub(crate) fn start(command: &mut Command) -> Self {
         let child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -497,22 +497,28 @@ fn keys_rotate(scene: &Scene) -> [String; 2] {
 
 /// The cookies of one browser, by name. Like a browser, it sends them to every port.
 #[derive(Default)]
-struct Jar(BTreeMap<String, String>);
+pub(crate) struct Jar {
+    cookies: BTreeMap<String, String>,
+    /// The address and the body of the last response.
+    pub(crate) url: String,
+    pub(crate) page: String,
+}
 
 impl Jar {
     fn header(&self) -> String {
-        Vec::from_iter(self.0.values().map(String::as_str)).join("; ")
+        Vec::from_iter(self.cookies.values().map(String::as_str)).join("; ")
     }
 
     /// Follows redirects and returns the last status.
-    fn visit(&mut self, request: RequestBuilder) -> u16 {
+    pub(crate) fn visit(&mut self, request: RequestBuilder) -> u16 {
         let (client, request) = request.header("Cookie", self.header()).build_split();
         let request = request.unwrap();
         let url = request.url().clone();
-        let (status, headers, _) = send(RequestBuilder::from_parts(client.clone(), request));
+        let (status, headers, page) = send(RequestBuilder::from_parts(client.clone(), request));
+        (self.url, self.page) = (url.to_string(), page);
         for header in headers.get_all("Set-Cookie") {
             let cookie = header.to_str().unwrap().split(';').next().unwrap();
-            self.0
+            self.cookies
                 .insert(cookie.split_once('=').unwrap().0.into(), cookie.into());
         }
         headers.get("Location").map_or(status, |next| {
