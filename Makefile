@@ -219,7 +219,7 @@ clean-demo: ## Stop a demo cluster that KEEP=1 left, and delete its data
 	fi
 	rm -rf target/demo target/demo-test
 
-# curl, Python, SoftHSM, SeaweedFS, an OpenID provider, OpenAPI Generator and the independent readers of card packages.
+# curl, Python, SoftHSM, SeaweedFS, an OpenID provider and clients, OpenAPI Generator and the independent readers of card packages.
 test-tools:
 	@source $(SCRIPTS)/apt.sh
 	[ -x /usr/bin/curl ] || apt_install curl
@@ -276,7 +276,7 @@ test-interop: rocksdb test-tools ## Install other programs and test against them
 	  echo "test-interop: skipping pymrtd. Set PYMRTD_DIR; see docs/reference/card-signing.md."
 	fi
 	$(call run_tests,--ignored $(INTEROP) $(if $(PYMRTD_DIR),,--skip interop_pymrtd))
-	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" birth documents reviews
+	crates/console/tests/browser/run.sh "$(BIN)/banyan" "$(TOOLS)" banks birth documents reviews
 
 test-domain: deps ## Run only the tests of the registry's rules; needs no RocksDB
 	@cargo test --locked --quiet -p banyan-domain --tests

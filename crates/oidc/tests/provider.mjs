@@ -12,6 +12,8 @@ const server = createServer().listen(0, "127.0.0.1");
 await once(server, "listening");
 const issuer = `http://127.0.0.1:${server.address().port}`;
 const realms = ["officers", "citizens"];
+// The assurance levels that the login form offers.
+const acrValues = ["urn:vneid:level-2", "urn:vneid:level-1"];
 const counts = { "/jwks": 0, "/token": 0 };
 const disabled = new Set();
 let keys = [];
@@ -38,6 +40,7 @@ function rotate(alg) {
   keys = [{ ...privateKey.export({ format: "jwk" }), alg, kid: randomUUID() }, ...keys].slice(0, 2);
   provider = new Provider(issuer, {
     jwks: { keys },
+    acrValues,
     clients: realms.map((realm) => ({
       client_id: realm,
       redirect_uris: [`${process.argv[2]}/console/callback/${realm}`],
@@ -83,13 +86,15 @@ server.on("request", async (request, response) => {
   if (pathname in controls) return response.end(String(await controls[pathname](query)));
   if (!pathname.startsWith("/interaction/")) return provider.callback()(request, response);
   if (!query.login) {
-    return response.setHeader("content-type", "text/html").end("<form><input name=login></form>");
+    const form = `<form><input name=login><select name=acr><option>${acrValues.join("<option>")}`;
+    return response.setHeader("content-type", "text/html").end(`${form}</select></form>`);
   }
   const { params } = await provider.interactionDetails(request, response);
+  const acr = query.acr ?? params.acr_values?.split(" ")[0];
   const grant = new provider.Grant({ accountId: query.login, clientId: params.client_id });
   grant.addOIDCScope("openid");
   return provider.interactionFinished(request, response, {
-    login: { accountId: query.login },
+    login: { accountId: query.login, acr },
     consent: { grantId: await grant.save() },
   });
 });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Provides oidc-provider, and Node.js if the system's is missing or too old.
+# Provides oidc-provider, openid-client and Authlib, and Node.js if the system's is missing or too old.
 #
 #   tools.sh DIR                  fetch what is missing; with INSTALL=0, name it and fail
 #   tools.sh DIR CONSOLE_ORIGIN   run provider.mjs
@@ -16,16 +16,17 @@ if (($# > 1)); then
 fi
 
 fail() {
-  echo "The sign-in tests need Node.js 26 or later and oidc-provider from npm, but $1." >&2
+  echo "The sign-in tests need Node.js 26 or later and packages from npm and PyPI, but $1." >&2
   exit 1
 }
 has_node() {
   command -v npm >/dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'
 }
 
-if has_node && cmp -s "$here/package-lock.json" "$home/installed"; then exit 0; fi
+versions=$(cat "$here"/{package-lock.json,requirements.txt} | cksum)
+if has_node && [ "$versions" = "$(cat "$home/installed" 2>/dev/null)" ]; then exit 0; fi
 [ "${INSTALL:-1}" != 0 ] || fail "INSTALL=0 forbids installing"
-echo "Installing oidc-provider into $home (INSTALL=0 forbids this)."
+echo "Installing oidc-provider, openid-client and Authlib into $home (INSTALL=0 forbids this)."
 mkdir -p "$home"
 if ! has_node; then
   installer=$(type -P micromamba || type -P mamba || type -P conda) ||
@@ -36,4 +37,9 @@ if ! has_node; then
 fi
 cp "$here"/package{,-lock}.json "$home"
 (cd "$home" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error) || fail "npm failed"
-cp "$here/package-lock.json" "$home/installed"
+source "$here/../../xtask/scripts/apt.sh"
+python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+python3 -m venv "$home/venv"
+"$home/venv/bin/pip" install --quiet --disable-pip-version-check -r "$here/requirements.txt" ||
+  fail "pip failed"
+echo "$versions" >"$home/installed"
