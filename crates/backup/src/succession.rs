@@ -60,6 +60,8 @@ pub(crate) enum Relation {
 #[derive(Default)]
 pub(crate) struct Succession {
     pub(crate) report: RestoredState,
+    /// Damage has kept a history from being read to its end.
+    pub(crate) is_damaged: bool,
     pins: std::collections::BTreeSet<bytes::Bytes>,
     /// The number of serials that each card file has used.
     prints: BTreeMap<u64, u64>,
@@ -160,6 +162,8 @@ impl Succession {
         mut self,
         ledger: &mut Ledger<'_>,
     ) -> Result<(RestoredState, Vec<String>)> {
+        // So far, the report has only been told of sources that are missing.
+        let may_lack_writes = self.is_damaged || !self.report.unknown.is_empty();
         for (name, all) in &self.commands {
             let now = self.report.discarded.get(name).copied().unwrap_or(0);
             if *all > now {
@@ -186,8 +190,11 @@ impl Succession {
         for restrictions in self.restrictions {
             refused.extend(Box::pin(restrictions.apply(ledger, &mut report)).await?);
         }
-        carry::report_lost_resumptions(&ledger.view()?, &self.subscriptions, &mut report)
-            .map_err(local)?;
+        let view = ledger.view()?;
+        if may_lack_writes {
+            carry::report_unknown_withdrawals(&view, &mut report).map_err(local)?;
+        }
+        carry::report_lost_resumptions(&view, &self.subscriptions, &mut report).map_err(local)?;
         Ok((report, refused))
     }
 

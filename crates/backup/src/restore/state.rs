@@ -61,6 +61,7 @@ impl<'a> Restore<'a> {
                 .unknown
                 .extend((!unread.is_empty()).then_some(cause));
         }
+        succession.is_damaged = !self.archive.skipped.is_empty();
         Box::pin(self.access(stores)).await?;
         Box::pin(self.images(node, stores)).await?;
 

@@ -2,6 +2,7 @@
 //! commands of the principal `restore`, so they appear in histories and in the audit. A deletion
 //! keeps its author.
 
+mod customers;
 mod directory;
 mod revocations;
 mod subscriptions;
@@ -10,7 +11,9 @@ use banyan_consensus::{Clock as _, SystemClock};
 use banyan_domain::cards::{CardKey, CardSettings, CardView as _, MatchingMode};
 use banyan_domain::engine::Feature;
 use banyan_domain::registers::{Carried, Restriction, restrictions};
-use banyan_domain::sharing::directory::{DirectoryChange, DirectoryView as _, Entry, Terms};
+use banyan_domain::sharing::directory::{
+    Details, DirectoryChange, DirectoryView as _, Entry, EntryKind, Terms,
+};
 use banyan_domain::{
     Actor, Command, CommandHead, DocumentKind, Envelope, IdempotencyKey, LegalBasis, NodeId,
     Office, PersonId, Principal, Role, SourceDocument, Text, Timestamp, Verdict, VersionNumber,
@@ -20,9 +23,7 @@ use banyan_storage::ReadView;
 use banyan_wire::backup::RestoredState;
 use banyan_wire::command::{command_to_wire, envelope_to_wire, fingerprint};
 use banyan_wire::internal_v1::{CommandBatch, log_payload::Kind};
-use banyan_wire::record::feed::{
-    Change, CustomerChange, FeedName, FeedUpdate, StoredListing, StoredSubscription,
-};
+use banyan_wire::record::feed::{Change, CustomerChange, FeedUpdate, StoredSubscription};
 use banyan_wire::v1::Revocations;
 
 use self::subscriptions::Difference;
@@ -70,7 +71,7 @@ impl Restrictions {
             retention_days: (is_shorter && Feature::ImageRetention.is_on(own.features()?))
                 .then_some(theirs as u32),
             subscriptions: Vec::new(),
-            former_customers: former_customers(own, later, parting)?,
+            former_customers: customers::former(own, later, parting)?,
             revoked: revocations::of(later)?.without(&revocations::of(own)?),
         };
         for kept in own.subscriptions()? {
@@ -109,19 +110,22 @@ impl Restrictions {
         for (later, terms) in &self.entries {
             let own = view.entry(later.kind(), &later.id).map_err(local)?;
             let expected_version = own.as_ref().map_or(VersionNumber(0), |it| it.version);
+            let features = view.features().map_err(local)?;
             let mut terms = terms.clone();
-            if !Feature::ListingsEnd.is_on(view.features().map_err(local)?) {
+            if !Feature::ListingsEnd.is_on(features) {
                 (terms.listing_days, terms.citizens_may_end) = (None, false);
             }
-            if !Feature::PurposeStaleness.is_on(view.features().map_err(local)?) {
+            if !Feature::PurposeStaleness.is_on(features) {
                 terms.max_staleness_seconds = None;
             }
-            terms.files_applications &=
-                Feature::Applications.is_on(view.features().map_err(local)?);
+            terms.files_applications &= Feature::Applications.is_on(features);
             let before = own.as_ref().map(|it| it.terms.clone()).unwrap_or_default();
-            let terms = Some(before.narrowed(&terms)).filter(|it| *it != before);
             let own = own.map(|it| it.entry);
-            let entry = directory::narrowed(own.as_ref(), later);
+            let mut entry = directory::narrowed(own.as_ref(), later);
+            if !Feature::Consent.is_on(features) {
+                directory::suspend_instead_of_consent(&mut entry, own.as_ref());
+            }
+            let terms = directory::narrowed_terms(&entry, before, terms);
             if own.as_ref() != Some(&entry) || terms.is_some() {
                 let line = directory::describe(own.as_ref(), &entry);
                 let change = Box::new(DirectoryChange {
@@ -222,54 +226,6 @@ async fn submit(
     Ok(refused)
 }
 
-/// The customers that both histories had and that `later` no longer lists, and the refusals of
-/// citizens that only `later` has.
-fn former_customers(
-    own: &ReadView,
-    later: &ReadView,
-    parting: &Parting,
-) -> std::result::Result<Vec<CustomerChange>, ViewFault> {
-    let can_end = Feature::ListingsEnd.is_on(own.features()?);
-    let mut lists = own.customer_lists()?;
-    lists.extend(later.customer_lists()?);
-    lists.sort_by_key(FeedName::to_string);
-    lists.dedup();
-    let mut changes = Vec::new();
-    for list in lists {
-        let mut change = CustomerChange::default();
-        for (person, theirs) in later.listings(&list, PersonId(0), usize::MAX)? {
-            let is_lifted =
-                |it: StoredListing| it.refused || it.until >= parting.event && parting.own_goes_on;
-            if theirs.refused
-                && can_end
-                && (theirs.until == 0 || theirs.until >= parting.event)
-                && !own.listing(&list, person)?.is_some_and(is_lifted)
-                && own.version_at(person, VersionNumber(1))?
-                    == later.version_at(person, VersionNumber(1))?
-            {
-                change.refuse.push(person.get());
-            }
-        }
-        for person in own.customers(&list, PersonId(0), usize::MAX)? {
-            let is_new = parting.own_goes_on && own.customer(&list, person)? >= Some(parting.event);
-            if is_new || change.refuse.binary_search(&person.get()).is_ok() {
-                continue;
-            }
-            match later.listing(&list, person)? {
-                Some(it) if it.is_in_force() => {}
-                // The agency undoes the discarded events, so it must be told of this end again.
-                Some(it) if can_end && it.until > 0 => change.expire.push(person.get()),
-                _ => change.remove.push(person.get()),
-            }
-        }
-        if change != CustomerChange::default() {
-            change.list = Some(list);
-            changes.push(change);
-        }
-    }
-    Ok(changes)
-}
-
 /// Reports the changes to the feed that only `later` has and that are not carried, because they
 /// are not restrictions. They are not commands either, so the count of discarded writes omits them.
 pub(super) fn report_feed_losses(
@@ -277,7 +233,7 @@ pub(super) fn report_feed_losses(
     later: &ReadView,
     report: &mut RestoredState,
 ) -> std::result::Result<(), ViewFault> {
-    for name in incomplete_lists(own, later)? {
+    for name in customers::incomplete_lists(own, later)? {
         push_once(&mut report.incomplete_customer_lists, name);
     }
     for new in later.subscriptions()? {
@@ -305,29 +261,26 @@ pub(super) fn report_lost_resumptions(
     Ok(())
 }
 
+/// Reports the purposes under which a withdrawal that no source has would be undone.
+pub(super) fn report_unknown_withdrawals(
+    view: &ReadView,
+    report: &mut RestoredState,
+) -> std::result::Result<(), ViewFault> {
+    for version in directory::all(view, EntryKind::Purpose)? {
+        if matches!(&version.entry.details, Details::Purpose(purpose) if purpose.needs_consent()) {
+            report.unknown.push(format!(
+                "whether citizens have withdrawn consents to {} in writes that no source has; those consents are live again",
+                version.entry.id.as_str()
+            ));
+        }
+    }
+    Ok(())
+}
+
 fn push_once(lines: &mut Vec<String>, line: String) {
     if !lines.contains(&line) {
         lines.push(line);
     }
-}
-
-/// The lists in which only `later` has added or renewed a customer.
-fn incomplete_lists(
-    own: &ReadView,
-    later: &ReadView,
-) -> std::result::Result<Vec<String>, ViewFault> {
-    let changed = |it: &StoredListing| it.listed_ms.max(it.renewed_ms).max(it.ended_ms);
-    let mut names = Vec::new();
-    for list in later.customer_lists()? {
-        for (person, theirs) in later.listings(&list, PersonId(0), usize::MAX)? {
-            let ours = own.listing(&list, person)?;
-            if theirs.is_in_force() && ours.is_none_or(|it| changed(&it) < changed(&theirs)) {
-                names.push(list.to_string());
-                break;
-            }
-        }
-    }
-    Ok(names)
 }
 
 async fn change_feed(ledger: &mut Ledger<'_>, change: Change) -> Result<()> {

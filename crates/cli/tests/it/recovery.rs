@@ -1,6 +1,7 @@
 //! Recovery as an operator meets it: damage, rollbacks, rival clusters and restores.
 
 mod commands;
+mod consents;
 mod images;
 mod members;
 mod replicas;

@@ -38,7 +38,7 @@ pub(super) fn restricted(
         {
             if let Some(before) = own.entry(kind, &entry.id)? {
                 let narrows = narrowed(Some(&before.entry), &entry) != before.entry
-                    || before.terms.narrowed(&terms) != before.terms;
+                    || narrowed_terms(&before.entry, before.terms, terms.clone()).is_some();
                 if provenance.time >= since && narrows {
                     found.push((entry, terms));
                 }
@@ -92,11 +92,35 @@ pub(super) fn narrowed(own: Option<&Entry>, later: &Entry) -> Entry {
         }
         (Details::Purpose(it), Details::Purpose(later)) => {
             it.restrict(later, |_, _| false);
-            it.disclosure_delay_days = it.disclosure_delay_days.max(later.disclosure_delay_days);
+            it.disclosure_delay_days = match it.needs_consent() {
+                true => 0,
+                false => it.disclosure_delay_days.max(later.disclosure_delay_days),
+            };
         }
         _ => {}
     }
     entry
+}
+
+/// The terms of `entry` that allow nothing that `own` or `later` forbids, unless `own` are such.
+pub(super) fn narrowed_terms(entry: &Entry, mut own: Terms, mut later: Terms) -> Option<Terms> {
+    let stored = own.clone();
+    if matches!(&entry.details, Details::Purpose(purpose) if purpose.needs_consent()) {
+        (own, later) = (own.under_consent(), later.under_consent());
+    }
+    let both = own.narrowed(&later);
+    (both != own || both.files_applications != stored.files_applications).then_some(both)
+}
+
+/// For a feature level without consent: a purpose keeps its legal basis, but cannot be used.
+pub(super) fn suspend_instead_of_consent(entry: &mut Entry, own: Option<&Entry>) {
+    if let (Details::Purpose(purpose), Some(Details::Purpose(own))) =
+        (&mut entry.details, own.map(|own| &own.details))
+        && purpose.needs_consent()
+    {
+        purpose.legal_basis.clone_from(&own.legal_basis);
+        entry.suspended = true;
+    }
 }
 
 /// A line of the report.
@@ -106,7 +130,9 @@ pub(super) fn describe(own: Option<&Entry>, entry: &Entry) -> String {
         (None, Details::Officer(_)) => "added without sign-in, to limit certificates",
         (None, _) => "added without purposes, for an officer's entry",
         (_, Details::Organisation(_)) => "purposes withdrawn",
-        (Some(own), Details::Officer(_)) if own == entry => "office code set",
+        (Some(own), Details::Officer(_)) if own == entry => {
+            "office code set, or redirect addresses or client keys withdrawn"
+        }
         (_, Details::Officer(_)) => "sign-in withdrawn",
         (_, Details::Purpose(_)) => "narrowed",
     };
@@ -115,9 +141,42 @@ pub(super) fn describe(own: Option<&Entry>, entry: &Entry) -> String {
 
 #[cfg(test)]
 mod tests {
-    use banyan_domain::sharing::directory::EntryId;
+    use banyan_domain::sharing::directory::{EntryId, Purpose, Title};
 
     use super::*;
+
+    #[test]
+    fn the_defaults_of_consent_are_narrowed_like_settings() {
+        let purpose = Purpose {
+            title: Title::new("Loan").unwrap(),
+            legal_basis: None,
+            released: BTreeSet::new(),
+            verified: BTreeSet::new(),
+            identity_required: false,
+            daily_limit: 1,
+            miss_limit: 1,
+            disclosure_delay_days: 0,
+            feed: None,
+            biometric_verify: false,
+            biometric_identify: false,
+        };
+        let entry = Entry {
+            id: EntryId::new("loan").unwrap(),
+            suspended: false,
+            details: Details::Purpose(purpose),
+        };
+        let wide = Terms {
+            listing_days: Some(1_000),
+            max_staleness_seconds: Some(20),
+            ..Terms::default()
+        };
+        assert_eq!(narrowed_terms(&entry, Terms::default(), wide.clone()), None);
+        let defaults = Terms::default().under_consent();
+        assert_eq!(
+            narrowed_terms(&entry, wide, Terms::default()),
+            Some(defaults)
+        );
+    }
 
     #[test]
     fn a_discarded_officer_entry_limits_and_grants_nothing() {
