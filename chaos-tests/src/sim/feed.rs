@@ -1,16 +1,19 @@
-//! Subscriptions, topics, customers and progress that race with commands, crashes and snapshots.
+//! Subscriptions, topics, customers, consents and progress that race with commands, crashes and
+//! snapshots.
 //!
-//! Every entry is proposed twice. The integrity check fails if a message is stored twice, or if
-//! progress reaches a later subscription with the same name.
+//! Every entry is proposed twice. The integrity check fails if a message is stored twice, if
+//! progress reaches a later subscription with the same name, or if a listing and the evidence of its
+//! consent disagree.
 
 use std::time::Duration;
 
 use banyan_domain::View as _;
 use banyan_domain::engine::Feature;
 use banyan_wire::internal_v1::{
-    CustomerChange, FeedName, FeedProgress, FeedUpdate, StoredSubscription, Succession,
-    TopicMessage, feed_update::Change,
+    CustomerChange, FeedName, FeedProgress, FeedUpdate, SignInChange, StoredCode, StoredConsent,
+    StoredSubscription, Succession, TopicMessage, feed_update::Change,
 };
+use banyan_wire::v1::{Consent, ConsentState};
 use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 
@@ -88,7 +91,7 @@ pub(super) fn propose(nation: &Nation, rng: &mut ChaCha8Rng) {
     // The second copy of an end must not make a second event.
     let person = vec![head % 3 + 1];
     let mut customers = CustomerChange {
-        list: Some(name),
+        list: Some(name.clone()),
         time_ms: 1,
         ..Default::default()
     };
@@ -103,9 +106,46 @@ pub(super) fn propose(nation: &Nation, rng: &mut ChaCha8Rng) {
         change: Some(Change::Customers(customers)),
         ..Default::default()
     });
+    if view
+        .features()
+        .is_ok_and(|features| Feature::Consent.is_on(features))
+    {
+        let revision = entries[0].revision + 2;
+        entries.push(FeedUpdate {
+            revision,
+            change: Some(sign_in(name, revision)),
+            ..Default::default()
+        });
+    }
     leader.spawn(async move {
         for entry in entries.clone().into_iter().chain(entries) {
             let _ = registry.update_feed(entry, Duration::from_secs(2)).await;
         }
     });
+}
+
+/// A consent with its code, which a later sign-in deletes.
+fn sign_in(list: FeedName, revision: u64) -> Change {
+    let time_ms = revision.cast_signed();
+    let consent = Consent {
+        id: revision.to_string(),
+        organisation: list.organisation,
+        purpose: list.id,
+        given_ms: time_ms,
+        state: ConsentState::Live.into(),
+        ..Default::default()
+    };
+    Change::SignIn(SignInChange {
+        time_ms,
+        consents: vec![StoredConsent {
+            consent: Some(consent),
+            person: revision % 4 + 1,
+            ..Default::default()
+        }],
+        codes: vec![StoredCode {
+            expires_ms: time_ms + 5,
+            ..Default::default()
+        }],
+        ..Default::default()
+    })
 }

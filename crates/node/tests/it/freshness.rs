@@ -13,6 +13,7 @@ use super::api::{Api, BANK, CENTRE, data, eventually, vinh, with};
 use super::cluster::{PATIENCE, TestCluster};
 use super::roles::{CALLERS, leaf, populate, post, table, unary};
 
+const AGENCY: &str = "agency/agency/-";
 const LEARNER: usize = 3;
 const BOUND: Duration = Duration::from_secs(30);
 /// A call that goes to the leader waits for its whole timeout.
@@ -147,6 +148,18 @@ fn every_operation_keeps_its_declared_freshness_in_a_cut_off_province() {
     );
     let query = json!({"purpose": "bank", "pin": pin});
     api.ok(BANK, "/persons/query", &query);
+    let consent = json!({"organisation": "finance", "purpose": "loan", "purpose_version": 1});
+    api.ok("citizen-3/citizen/-", "/consents/give", &consent);
+    let under_consent = [
+        (
+            "POST /api/v1/persons/query",
+            json!({"purpose": "loan", "pin": pin}),
+        ),
+        ("POST /api/v1/events/read", json!({"purpose": "loan"})),
+    ];
+    for (line, body) in &under_consent {
+        assert_eq!(api.call(0, AGENCY, line, body).0, 200, "{line}");
+    }
     let session = json!({"consistency": {"session": {"token": cut_off(&api)}}});
     let since = Instant::now();
 
@@ -161,6 +174,15 @@ fn every_operation_keeps_its_declared_freshness_in_a_cut_off_province() {
     }
     // Only real time tests the default bound. The calls above have used most of it.
     std::thread::sleep(BOUND.saturating_sub(since.elapsed()));
+    // Other purposes let a caller allow a week. This consent may have been withdrawn meanwhile.
+    for (line, body) in &under_consent {
+        let (status, problem) = api.call(LEARNER, AGENCY, line, &allowing_a_week(body));
+        assert_eq!(
+            (status, &problem["title"]),
+            (503, &json!("TOO_STALE")),
+            "{line}"
+        );
+    }
     for sample in declared(Freshness::Vouches) {
         sample.assert_cannot_confirm(cluster, &sample.body);
         sample.assert_cannot_confirm(cluster, &with(sample.body.clone(), session.clone()));

@@ -109,6 +109,8 @@ pub(crate) fn table(pin: &str) -> Vec<(&'static str, Value, &'static str)> {
         ("/customers/list", json!({"purpose": "tax", "organisation": "finance"}), "agency centre auditor"),
         ("/followers/list", person(), "centre auditor self"),
         ("/followers/change", json!({"action": "allow", "organisation": "finance", "purpose": "tax"}), "self stranger"),
+        ("/consents/give", json!({"dry_run": true, "idempotency_key": key(93), "organisation": "finance", "purpose": "loan", "purpose_version": 1}), "self stranger"),
+        ("/consents/redeem", json!({"idempotency_key": key(92), "code": "CODE", "redirect_uri": "https://bank.example/", "code_verifier": "v".repeat(43)}), "agency"),
         ("/whoami", none(), USERS),
         ("/statistics", none(), "centre home away planner"),
         ("/statistics/monthly", json!({"unit": "01", "year": 2026, "month": 1}), "centre home"),
@@ -236,7 +238,7 @@ fn error_code(answer: Answer) -> Option<String> {
     }
 }
 
-/// Two persons, a captured card file and an agency with a purpose. Returns the first PIN.
+/// Two persons, a captured card file and an agency with purposes. Returns the first PIN.
 pub(crate) async fn populate(cluster: &TestCluster) -> String {
     let mut registry = cluster.centre(0).await;
     let persons = [1, 2].map(|number| people::register(number, HA_NOI));
@@ -273,7 +275,8 @@ pub(crate) async fn populate(cluster: &TestCluster) -> String {
         "feed": {"kinds": ["PersonRegistered"], "area": "all", "daily_limit": 9}});
     for (number, entry) in (20..).zip([
         json!({"id": "tax", "purpose": purpose, "terms": {"customers_only": true, "listing_days": 365, "files_applications": true}}),
-        json!({"id": "finance", "organisation": {"title": "Finance", "purposes": ["tax"]}}),
+        json!({"id": "loan", "purpose": {"title": "Loan", "released": ["name"], "daily_limit": 9, "miss_limit": 9}, "terms": {"assurance": ["certificate"]}}),
+        json!({"id": "finance", "organisation": {"title": "Finance", "purposes": ["loan", "tax"]}}),
         json!({"id": "agency", "officer": {"organisation": "finance", "role": "agency"}}),
         json!({"id": "chief", "officer": {"organisation": "finance", "role": "agency"}}),
     ]) {
@@ -404,12 +407,14 @@ async fn decisions(cluster: &TestCluster, transport: &str) -> Vec<String> {
                 errors::Code::NotAllowedAtDecision,
             ];
             let is_right = match allowed.split(' ').any(|it| it == who) {
-                // Only an authorised caller learns that a matcher, item or application is missing.
+                // Only an authorised caller learns that a matcher, item, application or code
+                // is missing.
                 true => code.as_deref().is_none_or(|it| {
                     [
                         errors::Code::MatchingOff,
                         errors::Code::OutboxItemNotFound,
                         errors::Code::ApplicationRefused,
+                        errors::Code::ConsentRefused,
                     ]
                     .map(errors::Code::label)
                     .contains(&it)
@@ -447,6 +452,7 @@ fn every_transport_gives_every_role_the_same_decisions_and_access_records() {
     });
     for record in [
         "agency/finance/QueryPerson/tax/answered/1",
+        "citizen-1//GiveConsent//answered/1",
         "planner//GetPerson//BNY-0204/0",
         "home//GetAttachment//answered/1",
     ] {

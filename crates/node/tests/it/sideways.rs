@@ -181,6 +181,44 @@ fn withheld_facts_change_no_response_without_an_access_record() {
         one
     };
 
+    // Neither an agency without consent nor a would-be parent learns anything.
+    for api in &worlds {
+        let purpose =
+            json!({"title": "Loan", "released": ["name"], "daily_limit": 99, "miss_limit": 99});
+        let terms = json!({"assurance": ["certificate"], "by_cmnd": true});
+        let organisation = json!({"title": "Bank", "purposes": ["bank", "loan"]});
+        assert_eq!(
+            api.entry(
+                CENTRE,
+                0,
+                json!({"id": "loan", "purpose": purpose, "terms": terms})
+            )
+            .0,
+            200
+        );
+        assert_eq!(
+            api.entry(
+                CENTRE,
+                1,
+                json!({"id": "bank", "organisation": organisation})
+            )
+            .0,
+            200
+        );
+    }
+    let for_child =
+        json!({"organisation": "bank", "purpose": "loan", "pin": CHILD, "dry_run": true});
+    for (who, path, body) in [
+        (
+            BANK,
+            "/persons/query",
+            json!({"purpose": "loan", "cmnd": CMND}),
+        ),
+        ("citizen-1/citizen/-", "/consents/give", for_child),
+    ] {
+        assert_ne!(compare(who.into(), path, &|_| body.clone()).0, 200);
+    }
+
     for (at, (path, body, _)) in super::roles::table(ADULT).into_iter().enumerate() {
         let body: Value = body
             .to_string()

@@ -6,6 +6,7 @@ mod applications;
 mod bulk;
 mod cache;
 mod compatibility;
+mod consents;
 mod console_drafts;
 mod crash;
 mod damage;

@@ -18,13 +18,17 @@ proptest! {
         number in 0..400_u32,
     ) {
         let entry = v1::DirectoryEntry {
-            terms: (kind == 2 && number % 7 == 0).then(|| v1::Terms { by_cmnd: number % 2 == 0, ..Default::default() }),
+            terms: match (kind, number % 7) {
+                (1, 0) => Some(v1::Terms { redirect_uris: vec![text.clone()], client_keys: fields.clone(), ..Default::default() }),
+                (2, 0) => Some(v1::Terms { by_cmnd: number % 2 == 0, paper_consent: number % 3 == 0, assurance: fields.clone(), ..Default::default() }),
+                _ => None,
+            },
             id: id.clone(),
             suspended: number % 2 == 0,
             organisation: (kind == 0).then(|| v1::Organisation { title: text.clone(), purposes: fields.clone() }),
             officer: (kind == 1).then(|| v1::Officer { organisation: id.clone(), role, area: String::new(), subject: id }),
             purpose: (kind == 2).then(|| v1::Purpose {
-                title: text, legal_basis: "Law".into(), released: fields, verified: vec!["cmnd".into()],
+                title: text, legal_basis: "Law".repeat(usize::from(number % 4 > 0)), released: fields, verified: vec!["cmnd".into()],
                 identity_required: true, daily_limit: number, miss_limit: 7, disclosure_delay_days: number,
                 biometric_verify: number % 2 == 0, biometric_identify: number % 5 == 0,
  feed: (number % 3 == 0).then(|| v1::FeedGrant { kinds: vec!["DeathRecorded".into()], area: if number > 200 { "all".into() } else { number.to_string() }, daily_limit: number }),
