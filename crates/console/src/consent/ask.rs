@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use banyan_domain::FIELDS;
 use banyan_service::sharing::consent::SignedIn;
+use banyan_wire::errors::Code;
 use banyan_wire::v1::{self, ErrorDetail};
 use maud::{Html, html};
 
@@ -57,7 +58,11 @@ pub(super) async fn respond(
         Ok(response) => return Ok(response),
         Err(detail) => detail,
     };
-    let (status, reason) = (status(&detail), Some(page.error_text(&detail)));
+    let reason = match detail.known_code() {
+        Some(Code::ForwarderNotTrusted) => page.t("consent.at_province").to_owned(),
+        _ => page.error_text(&detail),
+    };
+    let (status, reason) = (status(&detail), Some(reason));
     if !is_temporary(&detail) {
         return Ok(refuse(asked, status, reason));
     }

@@ -139,7 +139,17 @@ impl Parameters {
 }
 
 impl Authorization {
-    /// `language` is the browser's, which the request can override.
+    /// The language of a request's pages, whether or not it is valid.
+    pub(crate) fn language(query: &str, browser: Language) -> Language {
+        let given = Parameters::parse(query);
+        let mut tags = given
+            .words("lang")
+            .into_iter()
+            .chain(given.words("ui_locales"));
+        let wanted = tags.find_map(|tag| Language::from_tag(tag.split('-').next()?));
+        wanted.unwrap_or(browser)
+    }
+
     pub(crate) fn read(
         service: &Service,
         query: &str,
@@ -186,11 +196,6 @@ impl Authorization {
                 });
             }
         };
-        let mut tags = given
-            .words("lang")
-            .into_iter()
-            .chain(given.words("ui_locales"));
-        let wanted = tags.find_map(|tag| Language::from_tag(tag.split('-').next()?));
         Ok(Self {
             binding: v1::Authorization {
                 client_id: given.text("client_id").to_owned(),
@@ -204,7 +209,7 @@ impl Authorization {
             assurance: purpose.assurance,
             is_for_child: given.get("on_behalf_of").is_some(),
             query: given.kept(),
-            language: wanted.unwrap_or(language),
+            language,
         })
     }
 

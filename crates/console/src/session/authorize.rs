@@ -101,8 +101,8 @@ impl Console {
                 .starts_with(Authenticated::TOKEN_PREFIX.as_bytes());
             caller.actor.citizen().is_some() && !is_token
         });
-        let language = Language::of(headers, request.uri());
         let query = request.uri().query().unwrap_or_default();
+        let language = Authorization::language(query, Language::of(headers, request.uri()));
         let asked = match Authorization::read(&self.service, query, language) {
             Ok(asked) => asked,
             Err(refusal) => return Ok(refusal.respond(language, has_certificate)),
@@ -195,7 +195,7 @@ impl Console {
 
     /// Takes the provider's answer, and leads back to the request.
     pub(super) async fn resume(&self, begun: Begun, headers: &HeaderMap, uri: &Uri) -> Response {
-        let language = Language::of(headers, uri);
+        let language = Authorization::language(&begun.query, Language::of(headers, uri));
         let refused = match Authorization::read(&self.service, &begun.query, language) {
             Ok(asked) => match self.complete(&begun, &asked, headers, uri).await {
                 Ok(Secret(key)) => return redirect_with_cookie(&asked.address(), &key),

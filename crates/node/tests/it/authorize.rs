@@ -124,6 +124,8 @@ fn an_unregistered_address_is_never_used(api: &Api) {
         json!({"client_id": "%00%FF"}),
         json!({"client_id": "bank&client_id=bank"}),
     ];
+    let unknown = ask(api, MOTHER, &query(json!({"client_id": "nobody"})));
+    assert!(unknown.contains("not from a registered organisation"));
     let changes = addresses.map(|address| json!({"redirect_uri": address}));
     for change in changes.into_iter().chain(others) {
         let response = ask(api, MOTHER, &query(with(change, json!({"prompt": "none"}))));
@@ -273,6 +275,8 @@ fn a_parent_acts_for_a_child(api: &Api, mother: &str) {
     let for_child = query(json!({"on_behalf_of": "child"}));
     assert!(ask(api, STRANGER, &format!("{for_child}&child=3")).contains("no child under 18"));
     assert!(ask(api, MOTHER, &for_child).contains("&amp;child=3\">Tạ Đình Bé"));
+    let minor = ask(api, "citizen-3/citizen/-", &query(json!({})));
+    assert!(minor.contains("Ask a parent"), "{minor}");
     let shown = ask(api, MOTHER, &format!("{for_child}&child=3"));
     assert!(shown.contains(child) && !shown.contains(mother), "{shown}");
     assert!(location(&answer(api, MOTHER, &shown, "agree", ORIGIN)).contains("?code="));
