@@ -6,6 +6,7 @@
 mod agencies;
 #[path = "../../../domain/tests/it/lives/agency.rs"]
 mod agency;
+mod consents;
 #[path = "../../../domain/tests/it/lives/events.rs"]
 mod events;
 mod readers;
@@ -27,6 +28,7 @@ use banyan_wire::person::person_data_to_wire;
 use banyan_wire::v1;
 
 use self::agencies::Agencies;
+use self::consents::Consents;
 use self::events::{Events, Step, fields, reversal};
 use self::readers::Readers;
 use self::town::Town;
@@ -68,6 +70,7 @@ async fn live(seed: u64, upgrades: bool) {
         town: Town::default(),
         clients: BTreeMap::new(),
         corrected: BTreeSet::new(),
+        consents: None,
     };
     if upgrades {
         history.model.tell(&[("given", "feature level 3")]);
@@ -78,6 +81,9 @@ async fn live(seed: u64, upgrades: bool) {
         history.take(&step).await;
     }
     for number in 1..=100 {
+        if number == if upgrades { 51 } else { 1 } {
+            history.consents = Some(Consents::new(&cluster, &desk, seed));
+        }
         history
             .take(&events.step(&history.town, &history.model.view))
             .await;
@@ -102,6 +108,8 @@ async fn live(seed: u64, upgrades: bool) {
             readers.check(&history.town, &std::mem::take(&mut history.corrected));
         }
     }
+    let consents = history.consents.take().unwrap();
+    consents.finish(&history.town, &history.model.view);
     readers
         .check_cards(&cluster, &history.clients["centre@central"], &history.town)
         .await;
@@ -117,6 +125,7 @@ struct History<'a> {
     town: Town,
     clients: BTreeMap<String, Client>,
     corrected: BTreeSet<PersonId>,
+    consents: Option<Consents>,
 }
 
 impl History<'_> {
@@ -127,13 +136,24 @@ impl History<'_> {
         }
         let (before, mut reversals) = (self.town.clone(), Vec::new());
         for block in &step.blocks {
-            if self.send(block).await && step.mistaken {
+            if self.send_among_consents(block).await && step.mistaken {
                 reversals.extend(reversal(&before, block));
             }
         }
         for block in reversals {
-            self.send(&block).await;
+            self.send_among_consents(&block).await;
         }
+    }
+
+    async fn send_among_consents(&mut self, block: &str) -> bool {
+        if let Some(consents) = &mut self.consents {
+            consents.before(block, &self.town, &self.model.view);
+        }
+        let is_accepted = self.send(block).await;
+        if let Some(consents) = &mut self.consents {
+            consents.after(block, &self.town, &self.model.view);
+        }
+        is_accepted
     }
 
     /// Returns whether the command was accepted. The dry run, the node and the model must agree.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+use banyan_client::Contexts;
 use banyan_domain::{PersonId, PersonVersion, Pin, RelatedPerson, RelationshipRole};
 use banyan_drill::cluster::LocalCluster;
 use banyan_drill::load::cards::CardOffice;
@@ -42,6 +43,22 @@ pub(super) fn issued(desk: &Desk) -> Desk {
         folder: desk.folder.clone(),
         contexts: desk.folder.join("cluster/pki/contexts.toml"),
     }
+}
+
+/// A citizen's client. The desk must be the [`issued`] one.
+pub(super) fn citizen(desk: &Desk, id: PersonId) -> Client {
+    let name = format!("citizen-{id}");
+    if Contexts::load(&desk.contexts)
+        .unwrap()
+        .context(&name)
+        .is_err()
+    {
+        desk.types(&format!(
+            "banyan pki issue {name} --role citizen --dir cluster/pki"
+        ))
+        .ends_with(0);
+    }
+    http::client(desk, &name)
 }
 
 fn text(value: &Value) -> String {
@@ -483,17 +500,10 @@ impl Readers {
     /// The page shows the present names and house, and no former name of a linked relative.
     fn check_portal(&mut self, town: &Town, person: &PersonVersion) {
         let id = person.person;
-        let citizen = self.citizens.entry(id).or_insert_with(|| {
-            // A development cluster comes with the first citizen's certificate.
-            if id != PersonId(1) {
-                self.desk
-                    .types(&format!(
-                        "banyan pki issue citizen-{id} --role citizen --dir cluster/pki"
-                    ))
-                    .ends_with(0);
-            }
-            http::client(&self.desk, &format!("citizen-{id}"))
-        });
+        let citizen = self
+            .citizens
+            .entry(id)
+            .or_insert_with(|| citizen(&self.desk, id));
         let (status, _, page) = http::send(citizen.get(format!("{}/console/me", self.url)));
         assert_eq!(status, 200, "{page}");
         let facts = expected(town, person);
