@@ -9,7 +9,9 @@ use crate::peers::say;
 
 const RATIO_MAX: f64 = 1.5;
 const LOOK_UPS_MAX: f64 = 10.0;
+const CONSENT_RATIO_MAX: f64 = 1.1;
 const LOOK_UP: &str = "/console/persons/${id}";
+const UNDER_CONSENT: &str = "QueryPerson:consent";
 const START: &str = "/console/start";
 
 /// The CPU time of one call.
@@ -113,11 +115,23 @@ impl Ranking {
             targets_met =
                 Some(self.failed.is_empty() && ratio <= RATIO_MAX && look_ups <= LOOK_UPS_MAX);
         }
+        let consent_ratio = self
+            .rows
+            .iter()
+            .filter(|row| row.name == UNDER_CONSENT)
+            .filter_map(|row| row.request_growth)
+            .reduce(f64::max);
+        if let Some(ratio) = consent_ratio {
+            say(&format!(
+                "A query under consent costs {ratio:.2} times one under a law (target: {CONSENT_RATIO_MAX})."
+            ));
+        }
         self.rows
             .sort_by(|one, other| other.cpu_us.total_cmp(&one.cpu_us));
         json!({
             "rows": self.rows, "failed": self.failed, "skipped": self.skipped,
             "ratio_max": ratio, "start_page_look_ups": look_ups, "targets_met": targets_met,
+            "consent_ratio": consent_ratio,
         })
     }
 
