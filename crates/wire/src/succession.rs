@@ -58,7 +58,7 @@ pub fn describe(state: &RestoredState) -> Vec<String> {
     lines.extend(carried.map(|it| format!("Carried forward: {it}")));
     for list in &state.incomplete_customer_lists {
         lines.push(format!(
-            "The list {list} has lost customers or renewals; tell its owner to add them again."
+            "The list {list} has lost customers, renewals or consents; tell its owner to obtain them again."
         ));
     }
     let untold = state.discarded_subscriptions.iter();

@@ -86,7 +86,7 @@ async fn a_consent_is_given_outdated_given_on_paper_and_withdrawn() {
     desk.types("banyan --as citizen-1 customer end bank --purpose account")
         .ends_with(0);
     query().next_after("BNY-0210");
-    bank(&on_paper.replace("DK-7", "DK-8")).ends_with(3);
+    bank(&on_paper.replace("DK-7", "DK-8")).ends_with(4);
 
     let followers = format!("banyan --as auditor@central customer followers {pin} {FRESH}");
     has(

@@ -142,6 +142,7 @@ crate::reason_table! {
     OFFICERS_ONLY = "is only for officers";
     LISTING_PERIOD = "is required for a feed of listed customers; set it with --listing-days";
     NEEDS_LAW = "is only for a purpose with a legal basis";
+    KEEP_CUSTOMERS = "must be set when a purpose with a feed stops needing consent, or the feed would show everybody's past events";
     AGENCIES_ONLY = "is only for an agency's account";
     REDIRECT_URI = "must be an HTTPS address, or HTTP on 127.0.0.1 or [::1], without a fragment, wildcard or user name";
     CLIENT_KEY = "must be a public JSON Web Key of the type EC, RSA or OKP";

@@ -3,7 +3,7 @@
 //! The leader verifies the caller's certificate or token itself and runs the call through the same
 //! pipeline. It trusts the forwarding node only for proof that the caller held a certificate's key.
 //! A provincial node may forward only for its own registrars, for citizens with a token, and for
-//! agencies that redeem an authorization code.
+//! agencies that redeem an authorization code. It may not forward a citizen's consent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -201,7 +201,10 @@ async fn authenticate(
         Arc::new(caller.map_err(|fault| not_accepted(fault, clock))?)
     };
     // Citizens use any node. A token, unlike a certificate, is secret, so it shows that they did.
-    let is_citizen = token.is_some() && caller.actor.citizen().is_some();
+    // It does not show how or when they signed in, which is what a consent rests on.
+    let is_citizen = token.is_some()
+        && caller.actor.citizen().is_some()
+        && !matches!(method, Method::GiveConsent(_));
     // So do agencies that redeem a code, which takes two secrets: the code and its verifier.
     let is_redeeming = caller.actor.role == Role::Agency && matches!(method, Method::RedeemCode(_));
     if !is_citizen

@@ -239,12 +239,12 @@ fn a_paper_consent_needs_permission_and_a_new_form_and_never_overrides_a_withdra
     assert!(is_released(&api, &pin));
 
     decide(&api, 1, "end");
-    assert_eq!(add("An", "F-2"), "ended_by_citizen");
+    assert_eq!(add("An", "F-2"), "unmatched");
     // The purpose has no feed, but the agency is told.
     let told = members(&read(&api, &mut json!("start")), &["kind", "pin", "cause"]);
     assert_eq!(told, json!([["ListingEnded", pin, "citizen"]]));
     decide(&api, 1, "allow");
-    assert_eq!(add("An", "F-1"), "INVALID_FIELDS");
+    assert_eq!([add("An", "F-1"), add("An", "f-1")], ["INVALID_FIELDS"; 2]);
     assert!(!is_released(&api, &pin));
     assert_eq!(add("An", "F-2"), "listed");
 
@@ -276,11 +276,8 @@ fn a_parents_consent_ends_with_a_bar() {
     assert!(is_released(&api, &child) && !is_released(&api, &mother));
 
     correct(&api, &child, json!({"name": name("Cả")}));
-    api.accepts(
-        WARD,
-        "bar_parent",
-        json!({"pin": child, "other_pin": mother, "reason": "Order"}),
-    );
+    let bar = json!({"pin": child, "other_pin": mother, "reason": "Order"});
+    api.accepts(WARD, "bar_parent", bar.clone());
     assert!(!is_released(&api, &child));
     let events = read(&api, &mut json!("start"));
     assert!(
@@ -289,6 +286,46 @@ fn a_parents_consent_ends_with_a_bar() {
     );
     assert_eq!(for_child(1).1["code"], "BNY-0386");
     assert_eq!(evidence(&api, &child), json!([["parent", "expired"]]));
+
+    api.accepts(WARD, "lift_parent_bar", bar);
+    assert!(!is_released(&api, &child), "it does not come back");
+    assert_eq!(for_child(1).0, 200);
+    assert!(is_released(&api, &child));
+}
+
+#[test]
+fn a_withdrawal_names_the_consent_and_the_pin_that_the_agency_has() {
+    let (api, [old, _]) = start("", feed(), json!({}));
+    let (_, given) = ask(&api, 1, "/consents/give", json!({"purpose_version": 1}));
+    correct(&api, &old, json!({"birth_date": "1991-01-01"}));
+    let step = json!({"pin": old, "expected_version": 2, "reason": "Year"});
+    assert_ne!(api.accepts(SECOND, "reestablish_pin", step)["pin"], old);
+    decide(&api, 1, "end");
+    assert_eq!(
+        members(
+            &read(&api, &mut json!("start")),
+            &["kind", "pin", "consent_id"]
+        ),
+        json!([["ListingEnded", old, given["consent"]["id"]]])
+    );
+}
+
+#[test]
+fn a_legal_basis_does_not_open_the_feed_of_those_who_never_consented() {
+    let (api, [_, other]) = start("", feed(), json!({}));
+    correct(&api, &other, json!({"name": name("Tư")}));
+    let mut purposes = api.ok(CENTRE, "/directory/list", &json!({"kind": "purpose"}));
+    let mut entry = purposes["entries"][0]["entry"].take();
+    entry["purpose"]["legal_basis"] = json!("Luật 1");
+    entry["terms"] = json!({"listing_days": 365});
+    let (_, refusal) = api.entry(CENTRE, 1, entry.clone());
+    assert!(
+        refusal.to_string().contains("terms.customers_only"),
+        "{refusal}"
+    );
+    entry["terms"]["customers_only"] = json!(true);
+    assert_eq!(api.entry(CENTRE, 1, entry).0, 200);
+    assert!(read(&api, &mut json!("start")).is_empty());
 }
 
 #[test]

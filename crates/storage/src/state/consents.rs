@@ -9,9 +9,9 @@
 use banyan_domain::engine::Feature;
 use banyan_domain::{PersonId, View as _, ViewFault};
 use banyan_wire::record::feed::{
-    SignInChange, StoredCode, StoredConsent, StoredListing, StoredTokenKey,
+    ConsentMethod, ConsentState, SignInChange, StoredCode, StoredConsent, StoredListing,
+    StoredTokenKey,
 };
-use banyan_wire::v1::{ConsentMethod, ConsentState};
 use prost::Message as _;
 
 use super::batch::Changes;

@@ -6,8 +6,9 @@ use banyan_domain::sharing::EventLog;
 use banyan_domain::{
     Event, EventKind, EventSequence, Mutation, PersonId, Timestamp, View as _, ViewFault,
 };
-use banyan_wire::record::feed::{CustomerChange, FeedName, ListingEnd, StoredListing};
-use banyan_wire::v1::ConsentState;
+use banyan_wire::record::feed::{
+    ConsentState, CustomerChange, FeedName, ListingEnd, StoredListing,
+};
 use prost::Message as _;
 
 use super::batch::Changes;

@@ -53,6 +53,9 @@ pub struct FeedEvent {
     /// For `ApplicationChanged`.
     #[serde(skip_serializing_if = "Option::is_none")]
     application: Option<ApplicationChange>,
+    /// For `ListingEnded`: the consent that has ended. `pin` is then as it was when that was given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    consent_id: Option<String>,
 }
 
 impl FeedEvent {
@@ -76,6 +79,7 @@ impl FeedEvent {
             coverage: given(it.coverage),
             cause: given(it.cause),
             pin_only: given(it.pin_only),
+            consent_id: crate::cards::given(it.consent_id.clone()),
             application: it.application.as_ref().map(ApplicationChange::of),
             id: it.id,
         }

@@ -8,6 +8,7 @@ pub use crate::internal_v1::{
 pub use crate::internal_v1::{
     ListingEnd, SignInChange, StoredCode, StoredConsent, StoredListing, StoredTokenKey,
 };
+pub use crate::v1::{ConsentMethod, ConsentState};
 
 /// How many messages a topic keeps. It is part of the stored format.
 pub const TOPIC_MESSAGES: u64 = 256;

@@ -374,7 +374,7 @@ pub(crate) fn next_place(service: &Service, view: &ReadView) -> Result<ApplyCont
 async fn require_acceptable(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
     require_printable(service, envelope)?;
     require_period(service, envelope)?;
-    crate::sharing::consent::settings::require_valid(envelope)?;
+    crate::sharing::consent::settings::require_valid(service, envelope)?;
     lists::referrals::require_unforged(envelope)?;
     require_signer(service, envelope)?;
     require_real(service, envelope).await

@@ -1,11 +1,13 @@
 //! What a consent records, and whether it is live.
 
-use banyan_domain::registers::{has_parental_access, kept_record};
+use banyan_domain::registers::{has_parental_access, kept_record, parent_bars};
 use banyan_domain::sharing::directory::SharedField;
-use banyan_domain::{CalendarDate, PersonId, PersonVersion, Timestamp, ViewFault};
+use banyan_domain::{
+    CalendarDate, PersonId, PersonVersion, RelationshipRole, Timestamp, View as _, ViewFault,
+};
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::{FeedName, StoredConsent, StoredListing};
-use banyan_wire::person::{date_from_wire, date_to_wire};
+use banyan_wire::person::{date_from_wire, date_to_wire, pin_to_wire};
 use banyan_wire::v1::{self, ConsentState};
 
 use crate::pipeline::purposes::Grant;
@@ -14,7 +16,7 @@ use crate::pipeline::purposes::Grant;
 pub(crate) fn new_consent(
     list: &FeedName,
     purpose: &Grant,
-    person: PersonId,
+    person: &PersonVersion,
     name: &[u8],
     now: Timestamp,
 ) -> StoredConsent {
@@ -22,7 +24,7 @@ pub(crate) fn new_consent(
         fields.iter().map(|field| field.label().into()).collect()
     };
     let kinds = purpose.feed.iter().flat_map(|feed| &feed.kinds);
-    let id = blake3::hash(&[format!("{list} {} ", person.get()).as_bytes(), name].concat());
+    let id = blake3::hash(&[format!("{list} {} ", person.person.get()).as_bytes(), name].concat());
     let days = purpose.terms.listing_days.unwrap_or_default();
     StoredConsent {
         consent: Some(v1::Consent {
@@ -45,7 +47,8 @@ pub(crate) fn new_consent(
             state: ConsentState::Live.into(),
             ..Default::default()
         }),
-        person: person.get(),
+        person: person.person.get(),
+        pin: pin_to_wire(person.pin.as_ref()),
         ..Default::default()
     }
 }
@@ -108,11 +111,31 @@ impl Gate<'_> {
         Ok(shown)
     }
 
+    /// Whether the parent who consented has acted for the child ever since.
     fn is_parent(self, stored: &StoredConsent) -> Result<bool, ViewFault> {
         let record = |id| kept_record(self.view, PersonId(id));
         let Some((parent, child)) = record(stored.parent)?.zip(record(stored.person)?) else {
             return Ok(false);
         };
+        let given = Timestamp(stored.consent().given_ms);
+        let mut bars = parent_bars(self.view, &child)?.into_iter();
+        if bars.any(|bar| {
+            bar.entered.time >= given && parent.all_records().any(|record| record == bar.parent)
+        }) {
+            return Ok(false);
+        }
+        for link in child
+            .links
+            .iter()
+            .filter(|link| link.tie == RelationshipRole::Guardian && link.person != parent.person)
+        {
+            if let Some(end) = link.ended.as_ref().filter(|_| !link.is_void())
+                && let Some(ended) = self.view.version_at(child.person, end.recorded)?
+                && ended.provenance.time >= given
+            {
+                return Ok(false);
+            }
+        }
         has_parental_access(self.view, &parent, &child, self.today)
     }
 

@@ -140,7 +140,7 @@ pub(crate) async fn give_consent(
         &request.idempotency_key,
     ]
     .concat();
-    let mut stored = new_consent(&list, &purpose, person.person, &name, now);
+    let mut stored = new_consent(&list, &purpose, &person, &name, now);
     (stored.parent, stored.signed_in_ms) = (
         parent.as_ref().map_or(0, |parent| parent.person.get()),
         signed_in_ms,

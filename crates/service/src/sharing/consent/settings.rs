@@ -3,19 +3,34 @@
 
 use std::net::IpAddr;
 
-use banyan_domain::sharing::directory::{Details, Terms};
+use banyan_domain::sharing::directory::{Details, DirectoryView as _, Terms};
 use banyan_domain::values::reasons;
 use banyan_domain::{Command, Envelope, Role};
 use banyan_wire::v1::ErrorDetail;
 use url::{Host, Url};
 
+use crate::Service;
 use crate::pipeline::validation::Faults;
 
-pub(crate) fn require_valid(envelope: &Envelope) -> Result<(), ErrorDetail> {
+pub(crate) fn require_valid(service: &Service, envelope: &Envelope) -> Result<(), ErrorDetail> {
     let (entry, terms) = match &envelope.command {
         Command::Directory(change) => (&change.entry, &Terms::default()),
         Command::DirectoryWithTerms(change, terms) => (&change.entry, &**terms),
         _ => return Ok(()),
+    };
+    let before = service.read_local(|view| view.entry(entry.kind(), &entry.id))?;
+    let opens_feed = match (&entry.details, before) {
+        (Details::Purpose(new), Some(before)) if !new.needs_consent() && new.feed.is_some() => {
+            let keeps_terms = matches!(envelope.command, Command::Directory(_));
+            let is_limited = if keeps_terms {
+                before.terms.customers_only
+            } else {
+                terms.customers_only
+            };
+            !is_limited
+                && matches!(&before.entry.details, Details::Purpose(old) if old.needs_consent())
+        }
+        _ => false,
     };
     let mut faults = Faults::default();
     let mut refuse = |is_wrong: bool, reason: banyan_domain::values::FaultReason, field: &str| {
@@ -42,6 +57,7 @@ pub(crate) fn require_valid(envelope: &Envelope) -> Result<(), ErrorDetail> {
             "terms.files_applications",
         );
     }
+    refuse(opens_feed, reasons::KEEP_CUSTOMERS, "terms.customers_only");
     let is_agency = entry
         .officer()
         .is_some_and(|officer| officer.role == Role::Agency);

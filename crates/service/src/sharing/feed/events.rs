@@ -142,7 +142,8 @@ impl Page {
         access.asked = count as u32;
         let is_application = |it: &Item| it.event.application.is_some();
         access.released = vec!["pin"];
-        if !self.items.iter().all(is_application) {
+        let has_no_fields = |item: &Item| is_application(item) || !item.event.consent_id.is_empty();
+        if !self.items.iter().all(has_no_fields) {
             access.released.extend(labels(&scope.purpose.released));
         }
         access.released.extend(

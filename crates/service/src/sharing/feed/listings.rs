@@ -82,15 +82,23 @@ pub(crate) fn unless_refused(
     purpose: &Grant,
     found: Option<PersonVersion>,
 ) -> Result<Option<PersonVersion>, ErrorDetail> {
-    // The gate has already asked that of a purpose that needs consent.
-    if !purpose.needs_consent()
-        && let (Some(list), Some(person)) = (list_of(context, purpose), &found)
-    {
-        for record in person.all_records() {
-            let listing = reading.read(|view| view.listing(&list, record))?;
-            if listing.is_some_and(|it| it.refused) {
-                return Ok(None);
-            }
+    match list_of(context, purpose) {
+        // The gate has already asked that of a purpose that needs consent.
+        Some(list) if !purpose.needs_consent() => unless_withdrawn(reading, &list, found),
+        _ => Ok(found),
+    }
+}
+
+/// Withholds a person who has ended their place on a list.
+pub(super) fn unless_withdrawn(
+    reading: &ReadSnapshot,
+    list: &FeedName,
+    found: Option<PersonVersion>,
+) -> Result<Option<PersonVersion>, ErrorDetail> {
+    for record in found.iter().flat_map(PersonVersion::all_records) {
+        let listing = reading.read(|view| view.listing(list, record))?;
+        if listing.is_some_and(|listing| listing.refused) {
+            return Ok(None);
         }
     }
     Ok(found)

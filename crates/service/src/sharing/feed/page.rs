@@ -14,9 +14,9 @@ use banyan_domain::sharing::{EventLog as _, Notice, Step, Subscriber};
 use banyan_domain::units::{area_differs, list_of_edition};
 use banyan_domain::{AreaCode, CalendarDate, Event, EventKind, PersonId, View as _, ViewFault};
 use banyan_storage::ReadView;
-use banyan_wire::internal_v1::{FeedUnits, ListingEnd};
+use banyan_wire::internal_v1::{FeedUnits, ListingEnd, StoredConsent};
 use banyan_wire::person::{birth_date_to_wire, pin_to_wire, stay_to_wire};
-use banyan_wire::v1::{ApplicationChange, FeedEvent};
+use banyan_wire::v1::{ApplicationChange, ConsentState, FeedEvent};
 use tokio::time::Instant;
 
 use super::cursor::{Position, edition_at, settled};
@@ -204,6 +204,27 @@ impl Reader<'_> {
         person.map_or(Ok(false), |person| {
             Ok(self.gate().live(list, &person)?.is_some())
         })
+    }
+
+    /// The consent whose end a `ListingEnded` reports, if the listing had one.
+    fn ended_consent(&self, step: &Step) -> Read<Option<StoredConsent>> {
+        let Some(list) = &self.scope.customers else {
+            return Ok(None);
+        };
+        for record in step.after.all_records() {
+            let listing = self.view.listing(list, record)?;
+            let mut all = listing.iter().flat_map(|listing| listing.all());
+            if let Some(ended) = all.find(|listing| listing.until == step.event.sequence.get()) {
+                let is_its_own = |stored: &StoredConsent| {
+                    let consent = stored.consent();
+                    stored.list() == *list
+                        && consent.ended_ms == ended.ended_ms
+                        && consent.state() != ConsentState::Replaced
+                };
+                return Ok(self.view.consents(record)?.into_iter().find(is_its_own));
+            }
+        }
+        Ok(None)
     }
 
     fn follows_reforms(&self) -> Read<bool> {
@@ -434,7 +455,7 @@ impl Reader<'_> {
             .merged_into()
             .map_or(Ok(None), |it| view.version(it))?;
         let cursor = self.cursor_after(at, event.as_ref())?;
-        let shown = FeedEvent {
+        let mut shown = FeedEvent {
             id: match source {
                 Source::Event(event) => super::cursor::after(Some(&event)),
                 Source::Reform(_) => cursor.clone(),
@@ -462,7 +483,15 @@ impl Reader<'_> {
             coverage: notice.coverage.map_or("", |it| it.label()).into(),
             cause: cause.into(),
             application: None,
+            consent_id: String::new(),
         };
+        if step.event.kind == EventKind::ListingEnded
+            && let Some(ended) = self.ended_consent(step)?
+        {
+            // The event of a new PIN or of a merge may have been dropped with the consent.
+            shown.consent_id.clone_from(&ended.consent().id);
+            (shown.pin, shown.version) = (ended.pin, 0);
+        }
         Ok(Some(Item {
             event: shown,
             source,

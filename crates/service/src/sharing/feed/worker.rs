@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banyan_domain::{Actor, FeatureLevel, Principal, Role, View};
+use banyan_domain::{Actor, EventKind, FeatureLevel, Principal, Role, View};
 use banyan_storage::Series;
 use banyan_wire::internal_v1::{StoredSubscription, feed_update::Change};
 use banyan_wire::v1::{self, ErrorDetail, consistency::Level};
@@ -173,7 +173,17 @@ impl Worker {
             return Ok(Step::Loaded);
         }
         let source = message.source.map(|it| it.0);
+        let needs_consent = self
+            .scope
+            .as_ref()
+            .is_some_and(|scope| scope.purpose.needs_consent());
         let related = reading.read(|view| match source {
+            // The end of a consent drops the events before it, so it does not wait for them.
+            Some(Source::Event(event))
+                if event.kind == EventKind::ListingEnded && needs_consent =>
+            {
+                Ok(Vec::new())
+            }
             Some(Source::Event(event)) => parked_of(view, &stored.parked, event.person),
             Some(Source::Reform(person)) => parked_of(view, &stored.parked, person),
             None => Ok(Vec::new()),

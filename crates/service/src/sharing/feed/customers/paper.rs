@@ -3,6 +3,7 @@
 use banyan_domain::values::Fault;
 use banyan_domain::{DocumentNumber, PersonVersion};
 use banyan_wire::errors::Code;
+use banyan_wire::internal_v1::StoredConsent;
 use banyan_wire::v1::{ConsentMethod, ErrorDetail};
 
 use super::{Batch, Outcome, Row, Tried};
@@ -10,6 +11,7 @@ use crate::pipeline::validation::incomplete;
 use crate::sharing::consent::gate::{Gate, new_consent};
 use crate::sharing::directory::identity::Identity;
 use crate::sharing::directory::usage::Used;
+use crate::sharing::feed::listings::unless_withdrawn;
 
 impl Batch<'_> {
     pub(super) async fn add_on_paper(
@@ -30,8 +32,9 @@ impl Batch<'_> {
             return Ok(Err(("limit", error)));
         }
         let (holder, person) = identity.find_to_list(self.reading, &self.purpose)?;
-        // The dead sign nothing.
-        let person = person.filter(|person| person.death.is_none());
+        // The dead sign nothing. Nor does the answer tell what became of somebody who has withdrawn.
+        let person = unless_withdrawn(self.reading, &self.list, person)?
+            .filter(|person| person.death.is_none());
         let outcome = match &person {
             None => Outcome::Unmatched,
             Some(person) => match self.paper_outcome(person, &form)? {
@@ -68,7 +71,7 @@ impl Batch<'_> {
                 let mut new = new_consent(
                     &self.list,
                     &self.purpose,
-                    person.person,
+                    &person,
                     form.as_str().as_bytes(),
                     self.now,
                 );
@@ -111,19 +114,16 @@ impl Batch<'_> {
         form: &DocumentNumber,
     ) -> Result<Option<Outcome>, ErrorDetail> {
         let today = self.service.reading_day(self.reading);
+        let is_form = |stored: &StoredConsent| {
+            stored.consent().form.to_uppercase() == form.as_str().to_uppercase()
+        };
         self.reading.read(|view| {
             let mut is_used = false;
             for record in person.all_records() {
-                if view
-                    .listing(&self.list, record)?
-                    .is_some_and(|listing| listing.refused)
-                {
-                    return Ok(Some(Outcome::EndedByCitizen));
-                }
                 let earlier = view.consents(record)?;
-                is_used |= earlier.iter().any(|stored| {
-                    stored.list() == self.list && stored.consent().form == form.as_str()
-                });
+                is_used |= earlier
+                    .iter()
+                    .any(|stored| stored.list() == self.list && is_form(stored));
             }
             let live = Gate {
                 view,
@@ -133,7 +133,10 @@ impl Batch<'_> {
             .live(&self.list, person)?;
             Ok(match live {
                 _ if self.consents.contains_key(&person.person) => Some(Outcome::AlreadyListed),
-                Some(live) if live.consent().form == form.as_str() => Some(Outcome::AlreadyListed),
+                // An assertion does not replace the citizen's own act.
+                Some(live) if is_form(&live) || live.consent().method() != ConsentMethod::Paper => {
+                    Some(Outcome::AlreadyListed)
+                }
                 _ if is_used => None,
                 Some(_) => Some(Outcome::Renewed),
                 None => Some(Outcome::Listed),
