@@ -26,6 +26,7 @@ pub mod command;
 pub mod compiled;
 pub mod conditions;
 pub mod confirmation;
+pub mod consent;
 pub mod csv;
 pub mod cursor;
 pub mod directory;

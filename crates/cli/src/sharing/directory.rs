@@ -334,7 +334,7 @@ pub(crate) fn describe(entry: &DirectoryEntry) -> String {
         }
     }
     if let Some(it) = &entry.purpose {
-        let basis = match consent_notes::needs_consent(entry) {
+        let basis = match banyan_wire::consent::needs_consent(entry) {
             true => "needs consent",
             false => &it.legal_basis,
         };

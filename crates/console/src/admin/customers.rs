@@ -1,10 +1,11 @@
 //! Agencies' lists of customers, for auditors and the centre.
 
 use banyan_domain::sharing::directory::EntryKind;
+use banyan_wire::consent::needs_consent;
 use banyan_wire::v1::{self, DirectoryKind};
 use maud::html;
 
-use super::directory::{all, needs_consent};
+use super::directory::all;
 use super::{OVERSEERS, frame};
 use crate::consent::scope;
 use crate::queue::Queue;

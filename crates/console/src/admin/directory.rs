@@ -1,10 +1,9 @@
 //! Officers, organisations and purposes: their lists, their histories and the decisions on them.
 
-use std::collections::BTreeSet;
-
 use axum::extract::Path;
 use banyan_domain::engine::Feature;
 use banyan_domain::{CommandName, fold};
+use banyan_wire::consent::{additions, needs_consent};
 use banyan_wire::directory::entry_id;
 use banyan_wire::v1::{self, DirectoryKind, DirectoryVersion, command::Kind};
 use maud::{Html, html};
@@ -93,43 +92,13 @@ fn name(entry: &v1::DirectoryEntry) -> &str {
     }
 }
 
-pub(super) fn needs_consent(entry: &v1::DirectoryEntry) -> bool {
-    entry
-        .purpose
-        .as_ref()
-        .is_some_and(|it| it.legal_basis.is_empty())
-}
-
-/// What a citizen's consent to a purpose covers.
-fn covered(entry: &v1::DirectoryEntry) -> BTreeSet<(&'static str, &str)> {
-    let mut all = BTreeSet::new();
-    if let Some(purpose) = &entry.purpose {
-        let kinds = purpose.feed.iter().flat_map(|feed| &feed.kinds);
-        all.extend(
-            purpose
-                .released
-                .iter()
-                .map(|name| ("released", name.as_str())),
-        );
-        let checkable = purpose.released.iter().chain(&purpose.verified);
-        all.extend(checkable.map(|name| ("verified", name.as_str())));
-        all.extend(kinds.map(|kind| ("event", kind.as_str())));
-        all.extend(purpose.biometric_verify.then_some(("fingerprints", "")));
-    }
-    let card_status = entry.terms.as_ref().is_some_and(|terms| terms.card_status);
-    all.extend(card_status.then_some(("card", "")));
-    all
-}
-
 /// The message key of what a change of a purpose does to its consents.
 fn consent_warning([before, after]: [&v1::DirectoryEntry; 2]) -> Option<&'static str> {
     match (needs_consent(before), needs_consent(after)) {
         (false, false) => None,
         (false, true) => Some("admin.consent_begins"),
         (true, false) => Some("admin.consent_ends"),
-        (true, true) => {
-            (!covered(after).is_subset(&covered(before))).then_some("admin.consent_widened")
-        }
+        (true, true) => (!additions(before, after).is_empty()).then_some("admin.consent_widened"),
     }
 }
 
