@@ -79,7 +79,7 @@ impl FeedEvent {
             coverage: given(it.coverage),
             cause: given(it.cause),
             pin_only: given(it.pin_only),
-            consent_id: crate::cards::given(it.consent_id.clone()),
+            consent_id: given(it.consent_id),
             application: it.application.as_ref().map(ApplicationChange::of),
             id: it.id,
         }

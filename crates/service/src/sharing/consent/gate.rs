@@ -3,7 +3,7 @@
 use banyan_domain::registers::{has_parental_access, kept_record, parent_bars};
 use banyan_domain::sharing::directory::SharedField;
 use banyan_domain::{
-    CalendarDate, PersonId, PersonVersion, RelationshipRole, Timestamp, View as _, ViewFault,
+    CalendarDate, PersonId, PersonVersion, RelationshipRole, Timestamp, ViewFault,
 };
 use banyan_storage::ReadView;
 use banyan_wire::internal_v1::{FeedName, StoredConsent, StoredListing};
