@@ -147,7 +147,7 @@ drills: programs prometheus ## Every drill on a cluster of its own; writes targe
 bench-tools:
 	@WITHOUT_ETCD="$(WITHOUT_ETCD)" $(SCRIPTS)/bench-tools.sh "$(TOOLS)"
 
-bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md. QUICK=1 runs a smoke test
+bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/internals/performance.md and the README. QUICK=1 runs a smoke test
 	@$(build_env)
 	$(call build_programs,banyan banyand banyan-bench)
 	"$(PROGRAMS)/banyan-bench" peers --out target/bench $(if $(QUICK),--quick) $(if $(BASELINE),--baseline "$(BASELINE)")
@@ -155,7 +155,7 @@ bench: rocksdb bench-tools ## Compare with etcd and PostgreSQL; updates docs/int
 	  "$(PROGRAMS)/banyan-bench" report --from target/bench/peers.json --to target/bench --draft
 	  echo "bench: a smoke run; docs/internals/performance.md is not touched."
 	else
-	  "$(PROGRAMS)/banyan-bench" report --from target/bench/peers.json --to docs/internals
+	  "$(PROGRAMS)/banyan-bench" report --from target/bench/peers.json --to docs/internals --readme ./README.md
 	fi
 
 .PHONY: bench-day bench-large bench-nation

@@ -25,7 +25,6 @@ const ROWS: &[(&str, &str, Option<Goal>)] = &[
     ("day_read_p99_ms", "Read p99 at that rate, ms", None),
     ("day_document_p99_ms", "Document p99, ms", None),
     ("day_write_p99_ms", "Write p99, ms", None),
-    ("day_to_baseline", "Highest rate / baseline", Some(AtLeast(2.0))),
     ("day_look_ups_per_s", "Look-ups alone, per second", None),
     ("look_ups_to_postgres", "Look-ups / logged PostgreSQL", Some(AtLeast(3.5))),
     ("load_s", "Load time, s", None),
@@ -185,7 +184,7 @@ mod tests {
         for (block, name, value) in [
             ("scale", "restore_to_postgres", 1.6),
             ("large", "state_mb", 12_000.0),
-            ("day", "day_to_baseline", 3.5),
+            ("day", "look_ups_to_postgres", 3.6),
             ("nation", "new_terms", 2.0),
         ] {
             let to = folder.path().to_owned();
@@ -200,7 +199,7 @@ mod tests {
         let text = std::fs::read_to_string(page)?;
         for part in [
             "| Restore time / PostgreSQL | 1.60 | ≤ 1.5, **not met** |",
-            "| Highest rate / baseline | 3.50 | ≥ 2, met |",
+            "| Look-ups / logged PostgreSQL | 3.60 | ≥ 3.5, met |",
             "catch-up | 2 | ≤ 2, met |",
             "| State on each node, GB | 60.0 |",
             "| Digest, minutes | – |",

@@ -1,7 +1,8 @@
-//! `banyan-bench report`: updates the tables in `docs/internals/performance.md` from `peers.json`.
+//! `banyan-bench report`: updates the tables in `docs/internals/performance.md` and the README from
+//! `peers.json`.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Args;
@@ -28,6 +29,9 @@ pub(crate) struct Report {
     /// Directory for the updated page
     #[arg(long, value_name = "FOLDER")]
     to: PathBuf,
+    /// Also replace the table in this README
+    #[arg(long, value_name = "FILE")]
+    readme: Option<PathBuf>,
     /// Accept the results of a smoke test, and say so on the page
     #[arg(long)]
     draft: bool,
@@ -43,10 +47,6 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
         !results.quick || arguments.draft,
         "these results are from a smoke test; pass --draft to use them"
     );
-    let of_baseline = |key: &&Key| {
-        key.sides()
-            .any(|side| side.1.product() == Product::Baseline)
-    };
     let goals = KEYS
         .iter()
         .filter(|key| key.goal.is_some())
@@ -63,20 +63,43 @@ pub(crate) fn run(arguments: &Report) -> anyhow::Result<()> {
             table("Measure | Result | Range | Runs | Goal", goals),
         ),
     ];
-    if let Some(version) = results.versions.get("baseline") {
-        let rows = KEYS
-            .iter()
-            .filter(of_baseline)
-            .map(|key| ratio(key, &results));
-        let table = table("Measure | Result | Range | Runs", rows);
-        let text = format!(
-            "{table}\n- Banyan: {}\n- Baseline: {version}",
-            results.build
-        );
-        blocks.push(("baseline", text));
-    }
     blocks.extend(figures(&results));
-    markdown::update(&arguments.page, &arguments.to, &blocks)
+    markdown::update(&arguments.page, &arguments.to, &blocks)?;
+    arguments.readme.as_ref().map_or(Ok(()), |readme| {
+        let folder = readme.parent().unwrap_or(Path::new("."));
+        markdown::update(readme, folder, &[("headline", headline(&results))])
+    })
+}
+
+/// The README's table. Each row names the systems that stand for Banyan and PostgreSQL.
+fn headline(results: &Results) -> String {
+    type Measure = fn(&Figures) -> Option<f64>;
+    let rate: Measure = |figures| Some(figures.per_second);
+    let latency: Measure = |figures| Some(figures.p50_us as f64 / 1e3);
+    let pause: Measure = |figures| figures.stop_ms;
+    let plain = [System::Banyan, System::Postgres];
+    #[rustfmt::skip]
+    let rows = [
+        ("Registrations per second, 256 clients", Row::RegistryWrites256, rate, plain),
+        ("One client's registration, median ms", Row::RegistryWrite1, latency, plain),
+        ("Reads per second, 64 clients", Row::LocalRead64, rate, plain),
+        ("Streamed and logged reads per second", Row::LocalStreamRead, rate,
+            [System::Banyan, System::PostgresLogged]),
+        ("Failover, ms (Banyan's voters 20 ms apart)", Row::LeaderKill, pause,
+            [System::BanyanWide, System::Postgres]),
+    ];
+    let rows = rows.map(|(title, row, measure, [banyan, postgres])| {
+        let cells = [banyan, System::Etcd, postgres].map(|system| {
+            let runs = results.runs.iter();
+            let runs = runs.filter(|run| run.row == row && run.system == system);
+            number(median(&Vec::from_iter(
+                runs.filter_map(|run| measure(&run.figures)),
+            )))
+        });
+        format!("{title} | {}", cells.join(" | "))
+    });
+    let table = table("Measure | Banyan | etcd | PostgreSQL", rows);
+    format!("{table}\nBanyan: {}.", results.build)
 }
 
 fn conditions(results: &Results) -> String {
@@ -121,7 +144,7 @@ fn ratio(key: &Key, results: &Results) -> String {
 /// Returns the tables of absolute figures, as medians over the alternations.
 fn figures(results: &Results) -> [(&'static str, String); 3] {
     let mut groups: BTreeMap<(Row, System), Vec<&Figures>> = BTreeMap::new();
-    // The baseline has its own table, of ratios.
+    // Comparisons with another build are not published.
     let runs = results.runs.iter();
     for run in runs.filter(|run| run.system.product() != Product::Baseline) {
         groups
@@ -216,7 +239,6 @@ mod tests {
         };
         let mut results = Results {
             quick: true,
-            versions: [("baseline".into(), "0.1.0".into())].into(),
             runs: vec![
                 run(System::Etcd, 1, 100.0),
                 run(System::Banyan, 1, 120.0),
@@ -227,7 +249,14 @@ mod tests {
         };
         results.settle(&BTreeMap::new());
         let folder = tempfile::tempdir().unwrap();
+        let readme = folder.path().join("README.md");
+        std::fs::copy(
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../../README.md"),
+            &readme,
+        )
+        .unwrap();
         let mut arguments = Report {
+            readme: Some(readme.clone()),
             from: folder.path().join("peers.json"),
             page: concat!(
                 env!("CARGO_MANIFEST_DIR"),
@@ -248,7 +277,6 @@ mod tests {
         let text = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
         for part in [
             "smoke test only",
-            "- Baseline: 0.1.0",
             "CPU steal: 0.11 cores",
             "| Unary registrations / etcd | 1.40 | 1.20 to 1.60 | 2 | ≥ 1.3, met |",
             "| Unary local reads / etcd | not measured | – | 0 | ≥ 2 |",
@@ -256,5 +284,7 @@ mod tests {
         ] {
             assert!(text.contains(part), "{part}\n{text}");
         }
+        let text = std::fs::read_to_string(readme).unwrap();
+        assert!(text.contains("256 clients | 140 | 100 | – |"), "{text}");
     }
 }

@@ -6,7 +6,7 @@ use super::{Goal, Key, Measure, Over, Side};
 use crate::rows::Row::{self, *};
 use crate::rows::System::{self, *};
 
-/// `docs/internals/performance.md` shows those with a goal or a baseline, in this order.
+/// `docs/internals/performance.md` shows those with a goal, in this order.
 #[rustfmt::skip]
 pub(crate) const KEYS: &[Key] = &[
     key("overload_goodput_to_capacity", "Unary goodput under overload / capacity",
