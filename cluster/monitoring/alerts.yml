@@ -61,7 +61,7 @@ groups:
         labels: { severity: '{{ or $labels.severity "critical" }}' }
         annotations:
           summary: "{{ $labels.node }} is not ready: {{ $labels.condition }}"
-          runbook: docs/operations.md#health
+          runbook: docs/operate/operations.md#health
 
       - alert: BanyanWritesRefused
         expr: banyan:health_condition:active{blocks="writes",condition!="no_quorum"}
@@ -69,7 +69,7 @@ groups:
         labels: { severity: '{{ or $labels.severity "critical" }}' }
         annotations:
           summary: "{{ $labels.node }} refuses writes: {{ $labels.condition }}"
-          runbook: docs/operations.md#health
+          runbook: docs/operate/operations.md#health
 
       - alert: BanyanReplicasDiffer
         expr: max by (condition) (banyan_health_condition{condition=~"replicas_differ|member_diverged"}) == 1
@@ -92,7 +92,7 @@ groups:
         labels: { severity: '{{ or $labels.severity "warning" }}' }
         annotations:
           summary: "{{ $labels.node }} reports {{ $labels.condition }}"
-          runbook: docs/operations.md#health
+          runbook: docs/operate/operations.md#health
 
       - alert: BanyanSurvivalAtRisk
         expr: banyan_loss_stops{promised="true"} > 0
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}"
-          runbook: docs/certificates.md
+          runbook: docs/operate/certificates.md
 
       - alert: BanyanCertificateExpired
         expr: banyan_certificate_expiry_timestamp_seconds < time()
@@ -141,7 +141,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.node }} has expired"
-          runbook: docs/certificates.md
+          runbook: docs/operate/certificates.md
 
       # The leader on the lost side of a partition, or the only one of a cluster without a majority: what is written there is not acknowledged.
       - alert: BanyanLeaderAlone
@@ -293,4 +293,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.node }} and voter {{ $labels.exported_node }} disagree on the time by {{ $value }} s"
-          runbook: docs/operations.md
+          runbook: docs/operate/operations.md

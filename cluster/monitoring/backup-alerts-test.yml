@@ -15,13 +15,13 @@ tests:
         alertname: BanyanAccessRecordsNotArchived
         exp_alerts:
           - exp_labels: { severity: warning, job: banyan, node: learner }
-            exp_annotations: { summary: learner does not archive its access records, runbook: docs/backup.md }
+            exp_annotations: { summary: learner does not archive its access records, runbook: docs/operate/backup.md }
       - &lagging
         eval_time: 4m
         alertname: BanyanArchiveLagging
         exp_alerts:
           - exp_labels: { severity: critical, job: banyan }
-            exp_annotations: { summary: the log archive is too far behind, runbook: docs/backup.md }
+            exp_annotations: { summary: the log archive is too far behind, runbook: docs/operate/backup.md }
       - { eval_time: 4m, alertname: BanyanAccessRecordsNotArchived }
       - { eval_time: 5m, alertname: BanyanArchiveLagging }
 
@@ -62,7 +62,7 @@ tests:
         alertname: BanyanBackupStale
         exp_alerts:
           - exp_labels: { severity: critical, job: banyan }
-            exp_annotations: { summary: there is no recent restorable backup, runbook: docs/backup.md }
+            exp_annotations: { summary: there is no recent restorable backup, runbook: docs/operate/backup.md }
 
   - name: no backup is restorable
     interval: 4m

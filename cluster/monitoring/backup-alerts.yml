@@ -15,7 +15,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the log archive is too far behind"
-          runbook: docs/backup.md
+          runbook: docs/operate/backup.md
 
       - alert: BanyanAccessRecordsNotArchived
         expr: |
@@ -26,7 +26,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.node }} does not archive its access records"
-          runbook: docs/backup.md
+          runbook: docs/operate/backup.md
 
       # The nodes compare the age with backup.max_age. +Inf means that no backup is restorable.
       - alert: BanyanBackupStale
@@ -37,4 +37,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "there is no recent restorable backup"
-          runbook: docs/backup.md
+          runbook: docs/operate/backup.md

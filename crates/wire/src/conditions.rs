@@ -14,7 +14,7 @@ macro_rules! health_conditions {
                 "this node runs on an older copy of its data directory";
             DIVERGED "diverged" Readiness Critical Replicas "runbooks/rolled-back.md"
                 "this node has applied entries that contradict the leader's log";
-            CERTIFICATE_EXPIRED "certificate_expired" Readiness AtVoter Nodes "certificates.md"
+            CERTIFICATE_EXPIRED "certificate_expired" Readiness AtVoter Nodes "operate/certificates.md"
                 "the peer or server certificate has expired";
             JOURNAL_FULL "journal_full" Readiness AtVoter Nodes "errors/BNY-0412.md"
                 "the access journal is full";
@@ -38,7 +38,7 @@ macro_rules! health_conditions {
                 "new records are dated in the future";
             CLOCK_WRONG "clock_wrong" Nothing Warning Nodes "runbooks/clock-jump.md"
                 "this node's clock is more than 5 seconds from the cluster's time";
-            CERTIFICATE_EXPIRING "certificate_expiring" Nothing Warning Nodes "certificates.md"
+            CERTIFICATE_EXPIRING "certificate_expiring" Nothing Warning Nodes "operate/certificates.md"
                 "a certificate or CA has less than 30 days left";
             ADDRESS_MISMATCH "address_mismatch" Nothing Warning Nodes "runbooks/address-change.md"
                 "this node's topology and the membership have different endpoints";
@@ -82,27 +82,27 @@ macro_rules! health_conditions {
                 "the outbox is full, so no more commands can be queued";
             OUTBOX_NEEDS_REVIEW "outbox_needs_review" Nothing Warning Nodes "guides/outbox.md"
                 "queued commands were refused or undone, and wait for their offices";
-            BACKUPS_MISSING "backups_missing" Nothing Critical Backups "backup.md"
+            BACKUPS_MISSING "backups_missing" Nothing Critical Backups "operate/backup.md"
                 "the registry holds persons and has no backup repository";
-            BACKUP_STALE "backup_stale" Nothing Critical Backups "backup.md"
+            BACKUP_STALE "backup_stale" Nothing Critical Backups "operate/backup.md"
                 "there is no recent restorable backup";
-            BACKUP_DAMAGED "backup_damaged" Nothing Critical Backups "backup.md"
+            BACKUP_DAMAGED "backup_damaged" Nothing Critical Backups "operate/backup.md"
                 "the newest backup is damaged, lacks images or cannot be read";
-            BACKUP_CONFLICT "backup_conflict" Nothing Critical Backups "backup.md"
+            BACKUP_CONFLICT "backup_conflict" Nothing Critical Backups "operate/backup.md"
                 "the backup repository holds another history, or has vanished";
-            ARCHIVE_STALLED "archive_stalled" Nothing Critical Backups "backup.md"
+            ARCHIVE_STALLED "archive_stalled" Nothing Critical Backups "operate/backup.md"
                 "new writes are not reaching the backup repository";
             REPOSITORY_UNUSABLE "repository_unusable" Nothing Warning Backups "operate/health.md"
                 "this voter cannot use the backup repository";
             BACKUPS_STOPPED "backups_stopped" Nothing Critical Backups "operate/health.md"
                 "no voter can use the backup repository";
-            ACCESS_RESTORING "access_restoring" Nothing Warning Backups "backup.md"
+            ACCESS_RESTORING "access_restoring" Nothing Warning Backups "operate/backup.md"
                 "older access records are still being restored";
-            IMAGES_RESTORING "images_restoring" Nothing Warning Backups "backup.md"
+            IMAGES_RESTORING "images_restoring" Nothing Warning Backups "operate/backup.md"
                 "the image store is still being refilled from the backup repository";
             WRITES_LOST "writes_lost" Nothing Warning Backups "runbooks/quorum-lost.md"
                 "the archive held writes that a recovery could not read; see lost-writes-report.json";
-            TEST_COPY "test_copy" Nothing Warning Backups "backup.md"
+            TEST_COPY "test_copy" Nothing Warning Backups "operate/backup.md"
                 "this cluster is a test restore, without backups, webhooks or matcher";
             IMAGE_STORE_UNUSABLE "image_store_unusable" Nothing Warning Services "operate/health.md"
                 "this voter cannot use an image store";

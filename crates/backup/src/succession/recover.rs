@@ -279,7 +279,7 @@ impl Recovery<'_> {
         if succession.loses_writes() && !self.discard_later {
             let count: u64 = succession.commands.values().sum();
             return Err(BackupError::Invalid(format!(
-                "the archive or another disk has {count} later writes that do not continue this node's log. To keep them, restore instead (docs/backup.md#restore). To give them up, pass --discard-later"
+                "the archive or another disk has {count} later writes that do not continue this node's log. To keep them, restore instead (docs/operate/backup.md#restore). To give them up, pass --discard-later"
             )));
         }
         let (mut ahead, mut unread) = (Vec::new(), Vec::new());

@@ -81,7 +81,7 @@ impl Replica {
             }
             seen = self.discard(repository, &left, &mut succession).await?;
             if claim.conflict.is_some() && succession.loses_writes() && !ledger.can_reserve()? {
-                let cause = "the other history has writes whose numbers only feature level 4 can reserve in a running cluster; finalize the upgrade first, or choose a history with `restore --backup ID --replay` (docs/backup.md#one-history-per-repository)";
+                let cause = "the other history has writes whose numbers only feature level 4 can reserve in a running cluster; finalize the upgrade first, or choose a history with `restore --backup ID --replay` (docs/operate/backup.md#one-history-per-repository)";
                 return Err(BackupError::Invalid(cause.into()));
             }
         }

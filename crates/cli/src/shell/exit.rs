@@ -1,4 +1,4 @@
-//! Exit codes: what a script may tell apart without reading text. Documented in `docs/cli.md`.
+//! Exit codes: what a script may tell apart without reading text. See `docs/reference/cli.md`.
 
 use std::process::ExitCode;
 

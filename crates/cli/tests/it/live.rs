@@ -1,4 +1,4 @@
-//! A day at the command line, typed into a shell before real nodes: what `docs/cli.md` promises, from a file of forms to the care of a cluster.
+//! A day at the command line, typed into a shell before real nodes: what `docs/reference/cli.md` promises, from a file of forms to the care of a cluster.
 //!
 //! The shapes of answers are read from that page, so that neither changes without the other.
 

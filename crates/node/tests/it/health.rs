@@ -234,11 +234,11 @@ fn the_manual_lists_every_condition() {
             [$({
                 let columns = [stringify!($blocks), stringify!($weight), stringify!($area)];
                 let columns = columns.join(" | ").replace("AtVoter", "by role").to_lowercase();
-                format!("| [`{}`]({}) | {columns} | {} |", $name, $page, $summary)
+                format!("| [`{}`](../{}) | {columns} | {} |", $name, $page, $summary)
             }),+]
         };
     }
-    let manual = include_str!("../../../../docs/operations.md").lines();
+    let manual = include_str!("../../../../docs/operate/operations.md").lines();
     let listed = Vec::from_iter(manual.filter(|it| it.starts_with("| [`")));
     assert_eq!(listed, banyan_wire::health_conditions!(lines));
 }

@@ -84,7 +84,7 @@ pub(crate) async fn run_backup(
     let failure = match &service.backups {
         Some(agent) => return Ok(agent.poll(request).await),
         None if service.test_copy => "this node is a test restore, which writes to no repository",
-        None => "the node's configuration has no backup.key_file; see docs/backup.md",
+        None => "the node's configuration has no backup.key_file; see docs/operate/backup.md",
     };
     Ok(RunBackupResponse {
         finished: true,

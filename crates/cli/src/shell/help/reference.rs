@@ -14,7 +14,7 @@ const INTRODUCTION: &str = "\
 
 <!-- Generated. To rewrite this page, run the unit tests of banyan-cli with UPDATE=1. -->
 
-Add `--help` to a command for its options and examples. [Command line](../cli.md) covers roles,
+Add `--help` to a command for its options and examples. [Command line](cli.md) covers roles,
 notations, exit codes and JSON output.
 ";
 
