@@ -245,7 +245,7 @@ fn of_office(
 
 /// The first rows of a list from a position on.
 fn positions(
-    viewer: &Viewer<'_>,
+    viewer: &mut Viewer<'_>,
     area: &Area<'_>,
     list: v1::ApplicationList,
     from: Option<Position>,

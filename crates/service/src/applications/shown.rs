@@ -1,5 +1,7 @@
 //! An application as its office, its applicant or a person who is asked may see it.
 
+use std::collections::BTreeMap;
+
 use banyan_domain::applications::{
     Application, ApplicationAction, ApplicationId, ApplicationRule, ApplicationState,
     ApplicationView as _, KEPT_DAYS, speaks_for,
@@ -31,6 +33,8 @@ pub(super) struct Viewer<'a> {
     pub(super) today: CalendarDate,
     persons: Vec<PersonId>,
     parties: Vec<PersonId>,
+    /// The deadlines of correction requests by their day, since a calendar is costly to build.
+    correction_deadlines: BTreeMap<CalendarDate, CalendarDate>,
 }
 
 impl<'a> Viewer<'a> {
@@ -45,6 +49,7 @@ impl<'a> Viewer<'a> {
             context,
             persons: Vec::from_iter(caller.citizen().map(|citizen| citizen.person)),
             parties: Vec::new(),
+            correction_deadlines: BTreeMap::new(),
             caller,
             today: service.reading_day(reading),
         }
@@ -202,12 +207,20 @@ impl<'a> Viewer<'a> {
     }
 
     /// The day by which a correction request is to be answered.
-    pub(super) fn correction_due(&self, request: &Correction) -> Result<CalendarDate, ErrorDetail> {
+    pub(super) fn correction_due(
+        &mut self,
+        request: &Correction,
+    ) -> Result<CalendarDate, ErrorDetail> {
         let day = CalendarDate::in_viet_nam(request.requested);
+        if let Some(due) = self.correction_deadlines.get(&day) {
+            return Ok(*due);
+        }
         let calendar = self
             .reading
             .read(|view| Calendar::from_year(view, day.year()))?;
-        Ok(calendar.after(day, CORRECTION_DAYS))
+        let due = calendar.after(day, CORRECTION_DAYS);
+        self.correction_deadlines.insert(day, due);
+        Ok(due)
     }
 
     /// Shows a correction request as a row of a list.
