@@ -270,6 +270,8 @@ features! {
     SeveralCorrections: RELEASE_0_5, Enabled;
     /// A purpose without a legal basis needs consent, which a citizen gives by signing in.
     Consent: RELEASE_0_5, Enabled;
+    /// A remarriage whose corrected date precedes the earlier wedding does not end that marriage.
+    RedatedRemarriage: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

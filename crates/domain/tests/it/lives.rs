@@ -462,6 +462,14 @@ fn random_histories_with_applications_break_no_law() {
     assert_lawful(setting("LIVES", 50_u64).div_ceil(5), |_| Rules::Online);
 }
 
+#[test]
+fn rare_histories_with_applications_break_no_law() {
+    for seed in [59, 123] {
+        let broken = History::random(Rules::Online, seed).verdict.broken;
+        assert!(broken.is_empty(), "seed {seed}: {broken:?}");
+    }
+}
+
 /// Prints a shrunk history for each law that is broken.
 #[expect(clippy::print_stdout, reason = "shows the shortest failing scripts")]
 fn assert_lawful(count: u64, rules: fn(u64) -> Rules) {

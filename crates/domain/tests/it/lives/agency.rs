@@ -165,12 +165,13 @@ impl<A: Clone> Agency<A> {
             }
             let today = CalendarDate::in_viet_nam(view.counters().unwrap().last_time);
             let units = view.units().unwrap().on(today);
-            let is_inside = self
-                .area
-                .is_none_or(|it| is_at_home(units, &person.data, it, today));
-            let listed = listed.filter(|_| is_inside);
+            let area = self.area;
+            let listed_on = |day| {
+                let is_inside = |area| is_at_home(units, &person.data, area, day);
+                listed.filter(|_| area.is_none_or(is_inside))
+            };
             let Some(held) = held else {
-                let is_due = listed.is_some_and(|after| self.is_due(person, view, after));
+                let is_due = listed_on(today).is_some_and(|after| self.is_due(person, view, after));
                 self.require(AGREES, !is_due, || case("is missing"));
                 continue;
             };
@@ -178,9 +179,11 @@ impl<A: Clone> Agency<A> {
             self.require(AGREES, wrong.is_empty(), || {
                 case(&format!("differs in {wrong:?}"))
             });
-            self.require(WITHHOLDS, listed.is_some(), || {
-                case("is held, but not covered")
-            });
+            // No event tells that a stay, and with it the coverage, has ended by its date alone.
+            let is_covered = listed_on(today)
+                .or(listed_on(CalendarDate::in_viet_nam(person.provenance.time)))
+                .is_some();
+            self.require(WITHHOLDS, is_covered, || case("is held, but not covered"));
             let has_cause = self.has_granted_event(person, view);
             self.require(WITHHOLDS, has_cause, || {
                 case("is held without any granted event")
