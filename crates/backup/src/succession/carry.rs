@@ -179,14 +179,16 @@ impl Restrictions {
         for change in self.former_customers {
             let count = change.remove.len() + change.expire.len() + change.refuse.len();
             let list = change.list.clone().unwrap_or_default();
+            let line = match count {
+                0 => format!("customers {list}: withdrawals still bar paper consents"),
+                _ => format!("customers {list}: {count} removed"),
+            };
             let change = CustomerChange {
                 time_ms: ledger.time().get(),
                 ..change
             };
             change_feed(ledger, Change::Customers(change)).await?;
-            report
-                .carried_forward
-                .push(format!("customers {list}: {count} removed"));
+            push_once(&mut report.carried_forward, line);
         }
         Ok(refused)
     }
@@ -313,6 +315,10 @@ fn is_applied(view: &ReadView, change: &Change) -> std::result::Result<bool, Vie
             let mut refused = change.refuse.iter().map(listing);
             ended.all(|it| it.is_ok_and(|it| it.is_none_or(|it| !it.is_in_force())))
                 && refused.all(|it| it.is_ok_and(|it| it.is_some_and(|it| it.refused)))
+                && change.withdrawn_pins.iter().all(|pin| {
+                    view.is_pin_withdrawn(&list, pin)
+                        .is_ok_and(|is_withdrawn| is_withdrawn)
+                })
         }
         _ => true,
     })

@@ -212,7 +212,7 @@ impl<R: AsyncRuntime, S: StateDisk> StateMachine<R, S> {
                 Content::Upgrade(step) => EntryKind::Upgrade(step),
                 Content::Time(change) => EntryKind::Time(change),
                 Content::Anchors(anchors) => EntryKind::Anchors(anchors),
-                Content::Feed(update) => EntryKind::Feed(update),
+                Content::Feed(update) => EntryKind::Feed(Box::new(update)),
                 Content::Facts(update) => {
                     facts::merge(&mut self.members.past.facts, update);
                     self.members_entry()?

@@ -259,6 +259,36 @@ fn a_paper_consent_needs_permission_and_a_new_form_and_never_overrides_a_withdra
 }
 
 #[test]
+fn a_withdrawal_bars_paper_consents_after_an_import_is_undone_and_repeated() {
+    let (api, _) = start("", json!({}), json!({"paper_consent": true}));
+    let (pin, import) = ("040075930001", "0000000000000007");
+    let form = json!({"pin": pin, "data": data("Một", "1975-05-05", "male", &vinh())});
+    let mut row = api.submission("register_person", form.clone());
+    row["idempotency_key"] = api.key().into();
+    api.ok(
+        CENTRE,
+        "/commands/batch",
+        &json!({"submissions": [row], "import_id": import}),
+    );
+    let add = |form: &str| {
+        let row = json!({"pin": pin, "name": name("Một"), "birth_date": "1975-05-05", "consent_form": form});
+        let change = json!({"purpose": "bank", "add": [row]});
+        api.ok(BANK, "/customers/change", &change)["results"][0]["outcome"].take()
+    };
+    assert_eq!(add("F-1"), "listed");
+    decide(&api, 3, "end");
+
+    let undo = json!({"pin": pin, "import_id": import, "reason": "Test"});
+    api.accepts(CENTRE, "request_void", undo.clone());
+    api.accepts(SECOND, "confirm_void", undo);
+    api.accepts(CENTRE, "register_person", form);
+    assert_eq!(add("F-1"), "unmatched");
+    assert!(!is_released(&api, pin));
+    decide(&api, 4, "allow");
+    assert_eq!(add("F-2"), "listed");
+}
+
+#[test]
 fn a_parents_consent_ends_with_a_bar() {
     let (api, [mother, _]) = start("", feed(), json!({}));
     let parents = json!({"mother": {"name": name("An"), "pin": mother}});

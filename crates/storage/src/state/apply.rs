@@ -58,7 +58,7 @@ pub enum EntryKind {
     /// Anchors the heads of access chains.
     Anchors(banyan_wire::record::access::AccessAnchors),
     /// Changes subscriptions or topics, or records delivery progress.
-    Feed(banyan_wire::record::feed::FeedUpdate),
+    Feed(Box<banyan_wire::record::feed::FeedUpdate>),
 }
 
 /// What became of an entry.

@@ -2,24 +2,25 @@
 //!
 //! | tag | key after the tag | value |
 //! |---|---|---|
+//! | 0x77 | the list, PIN | `StoredWithdrawnPin` |
 //! | 0x7d | person 8, the consent's id | `StoredConsent` |
 //! | 0x7e | expiry 8, hash | `StoredCode` |
 //! | 0x7f | expiry 8, the key's id | `StoredTokenKey` |
 
 use banyan_domain::engine::Feature;
-use banyan_domain::{PersonId, View as _, ViewFault};
+use banyan_domain::{PersonId, PersonVersion, View as _, ViewFault};
 use banyan_wire::record::feed::{
-    ConsentMethod, ConsentState, SignInChange, StoredCode, StoredConsent, StoredListing,
-    StoredTokenKey,
+    ConsentMethod, ConsentState, FeedName, SignInChange, StoredCode, StoredConsent, StoredListing,
+    StoredTokenKey, StoredWithdrawnPin,
 };
 use prost::Message as _;
 
 use super::batch::Changes;
-use super::feed::put;
+use super::feed::{key, put};
 use super::listings::{into_earlier, listing_key};
 use super::records::Records;
 use super::schema::Family;
-use super::schema::tags::{CODE, CONSENT, CUSTOMER, TOKEN_KEY};
+use super::schema::tags::{CODE, CONSENT, CUSTOMER, TOKEN_KEY, WITHDRAWN_PIN};
 use super::view::{StateView, fault};
 
 /// The expired rows of each table that one entry deletes. An entry adds at most two.
@@ -35,6 +36,21 @@ impl<S: Records> StateView<S> {
     /// One of them.
     pub fn consent(&self, person: PersonId, id: &str) -> Result<Option<StoredConsent>, ViewFault> {
         self.feed_value(&consent_key(person.get(), id))
+    }
+
+    /// Whether the holder of a PIN has withdrawn a consent, perhaps under an earlier record, and
+    /// has not consented or allowed the agency since.
+    pub fn is_pin_withdrawn(&self, list: &FeedName, pin: &str) -> Result<bool, ViewFault> {
+        let row: Option<StoredWithdrawnPin> = self.feed_value(&withdrawal_key(list, pin))?;
+        Ok(row.is_some())
+    }
+
+    /// All such PINs, ordered by list.
+    pub fn withdrawn_pins(&self) -> Result<Vec<StoredWithdrawnPin>, ViewFault> {
+        Ok(self
+            .messages_under(&[WITHDRAWN_PIN])?
+            .into_values()
+            .collect())
     }
 
     /// An authorization code or a used client assertion, which may have expired.
@@ -131,6 +147,7 @@ impl<S: Records> StateView<S> {
             };
             let mut old = self.listing(&list, person.person)?;
             if new.consent().method() != ConsentMethod::Paper {
+                lift_withdrawal(&list, &person, changes);
                 for record in person.closed_records().map(|link| link.person) {
                     if let Some(other) = self.listing(&list, record)?.filter(|other| other.refused)
                     {
@@ -183,6 +200,24 @@ pub(super) fn end_consent(
             &stored,
         );
     }
+}
+
+pub(super) fn note_withdrawal(list: &FeedName, pin: &str, changes: &mut Changes) {
+    let row = StoredWithdrawnPin {
+        list: Some(list.clone()),
+        pin: pin.into(),
+    };
+    put(changes, &withdrawal_key(list, pin), &row);
+}
+
+pub(super) fn lift_withdrawal(list: &FeedName, person: &PersonVersion, changes: &mut Changes) {
+    if let Some(pin) = person.pin {
+        changes.delete(Family::Indexes, &withdrawal_key(list, pin.as_str()));
+    }
+}
+
+fn withdrawal_key(list: &FeedName, pin: &str) -> Vec<u8> {
+    [&key(WITHDRAWN_PIN, list), pin.as_bytes()].concat()
 }
 
 fn consent_key(person: u64, id: &str) -> Vec<u8> {

@@ -1,6 +1,8 @@
 //! Agencies' lists of customers. A listing that ends stays, so that subscribers who are behind get
 //! its events.
 
+use std::collections::BTreeMap;
+
 use banyan_domain::engine::Feature;
 use banyan_domain::sharing::EventLog;
 use banyan_domain::{
@@ -12,7 +14,7 @@ use banyan_wire::record::feed::{
 use prost::Message as _;
 
 use super::batch::Changes;
-use super::consents::end_consent;
+use super::consents::{end_consent, lift_withdrawal, note_withdrawal};
 use super::decide::stage;
 use super::feed::{key, put};
 use super::records::Records;
@@ -130,6 +132,9 @@ impl<S: Records> StateView<S> {
             (0, 0)
         };
         let head = self.feed_head(None)?.unwrap_or(0);
+        let end_times =
+            BTreeMap::from_iter(change.end_times.iter().map(|end| (end.person, end.time_ms)));
+        let ended_ms = |person: u64| end_times.get(&person).copied().unwrap_or(now);
         for person in &change.add {
             let new = match stored(person)?.filter(|_| can_end) {
                 Some(old) if old.refused => continue,
@@ -153,7 +158,12 @@ impl<S: Records> StateView<S> {
         }
         for person in &change.remove {
             let mut listing = stored(person)?;
-            end_consent(listing.as_mut(), ConsentState::Removed, now, changes);
+            end_consent(
+                listing.as_mut(),
+                ConsentState::Removed,
+                ended_ms(*person),
+                changes,
+            );
             match listing {
                 Some(old) if old.refused => {}
                 Some(old) if delay > 0 => {
@@ -170,9 +180,17 @@ impl<S: Records> StateView<S> {
         }
         if Feature::Consent.is_on(self.features()?) {
             self.stage_consents(&change.consents, changes)?;
+            for pin in &change.withdrawn_pins {
+                note_withdrawal(list, pin, changes);
+            }
+            for person in &change.allow {
+                if let Some(person) = self.version(PersonId(*person))? {
+                    lift_withdrawal(list, &person, changes);
+                }
+            }
         }
         if can_end {
-            self.stage_ends(change, log_index, changes)?;
+            self.stage_ends(change, ended_ms, log_index, changes)?;
         }
         Ok(())
     }
@@ -180,6 +198,7 @@ impl<S: Records> StateView<S> {
     fn stage_ends(
         &self,
         change: &CustomerChange,
+        ended_ms: impl Fn(u64) -> i64,
         log_index: u64,
         changes: &mut Changes,
     ) -> Result<(), ViewFault> {
@@ -201,12 +220,16 @@ impl<S: Records> StateView<S> {
                 ListingEnd::Citizen => ConsentState::Withdrawn,
                 _ => ConsentState::Expired,
             };
-            end_consent(Some(&mut listing), state, change.time_ms, changes);
+            let is_withdrawal = end == ListingEnd::Citizen && listing.consent.is_some();
+            if let Some(pin) = record.pin.filter(|_| is_withdrawal) {
+                note_withdrawal(list, pin.as_str(), changes);
+            }
+            end_consent(Some(&mut listing), state, ended_ms(person), changes);
             if listing.is_in_force() {
                 let kept = record.merged_into().map(|it| self.version(it));
                 let known = kept.transpose()?.flatten().unwrap_or(record);
                 (listing.end, listing.until) = (end.into(), counters.next_event);
-                listing.ended_ms = change.time_ms;
+                listing.ended_ms = ended_ms(person);
                 counters.next_event += 1;
                 // A test person has no other events, and this one is not shown either.
                 let event = Event {

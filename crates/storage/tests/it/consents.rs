@@ -59,8 +59,8 @@ impl Log {
             change: Some(change),
             ..Default::default()
         };
-        self.apply(EntryKind::Feed(update.clone()));
-        self.apply(EntryKind::Feed(update));
+        self.apply(EntryKind::Feed(Box::new(update.clone())));
+        self.apply(EntryKind::Feed(Box::new(update)));
     }
 }
 
@@ -222,9 +222,9 @@ fn codes_and_keys_need_level_five_and_expire_and_no_code_survives_a_new_history(
         drop_approvals: true,
         ..Default::default()
     };
-    log.apply(EntryKind::Feed(FeedUpdate {
+    log.apply(EntryKind::Feed(Box::new(FeedUpdate {
         succession: Some(Box::new(succession)),
         ..Default::default()
-    }));
+    })));
     assert_eq!(held(&log), ([false, false, true], 1, 1));
 }

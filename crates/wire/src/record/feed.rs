@@ -6,7 +6,8 @@ pub use crate::internal_v1::{
     CustomerChange, FeedName, FeedUpdate, StoredSubscription, StoredTopic, Succession, TopicMessage,
 };
 pub use crate::internal_v1::{
-    ListingEnd, SignInChange, StoredCode, StoredConsent, StoredListing, StoredTokenKey,
+    EndTime, ListingEnd, SignInChange, StoredCode, StoredConsent, StoredListing, StoredTokenKey,
+    StoredWithdrawnPin,
 };
 pub use crate::v1::{ConsentMethod, ConsentState};
 

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use banyan_domain::engine::Feature;
 use banyan_domain::{PersonId, VersionNumber, View as _, ViewFault};
 use banyan_storage::ReadView;
-use banyan_wire::record::feed::{CustomerChange, FeedName, ListingEnd, StoredListing};
+use banyan_wire::record::feed::{
+    CustomerChange, EndTime, FeedName, ListingEnd, StoredListing, StoredWithdrawnPin,
+};
 use banyan_wire::v1::{ConsentMethod, ConsentState};
 
 use crate::succession::parting::Parting;
@@ -20,6 +22,8 @@ pub(super) fn former(
 ) -> Read<Vec<CustomerChange>> {
     let mut lists = own.customer_lists()?;
     lists.extend(later.customer_lists()?);
+    let withdrawals = unshared_withdrawals(own, later)?;
+    lists.extend(withdrawals.iter().filter_map(|row| row.list.clone()));
     lists.sort_by_key(FeedName::to_string);
     lists.dedup();
     let mut changes = Vec::new();
@@ -34,13 +38,20 @@ pub(super) fn former(
             list: &list,
         };
         let mut change = CustomerChange::default();
+        let of_list = withdrawals
+            .iter()
+            .filter(|row| row.list.as_ref() == Some(&list));
+        change
+            .withdrawn_pins
+            .extend(of_list.map(|row| row.pin.clone()));
         for record in records {
             match comparison.end_of(record)? {
                 Some(ListingEnd::Citizen) => change.refuse.push(record.get()),
                 Some(ListingEnd::Expiry) => change.expire.push(record.get()),
                 Some(_) => change.remove.push(record.get()),
-                None => {}
+                None => continue,
             }
+            change.end_times.extend(comparison.end_time(record)?);
         }
         if change != CustomerChange::default() {
             change.list = Some(list);
@@ -48,6 +59,19 @@ pub(super) fn former(
         }
     }
     Ok(changes)
+}
+
+/// The PINs under which only `later` has a withdrawal. Their records may be discarded.
+fn unshared_withdrawals(own: &ReadView, later: &ReadView) -> Read<Vec<StoredWithdrawnPin>> {
+    if !Feature::Consent.is_on(own.features()?) {
+        return Ok(Vec::new());
+    }
+    let name =
+        |row: &StoredWithdrawnPin| (row.list.as_ref().map(FeedName::to_string), row.pin.clone());
+    let known = BTreeSet::from_iter(own.withdrawn_pins()?.iter().map(name));
+    let mut rows = later.withdrawn_pins()?;
+    rows.retain(|row| !known.contains(&name(row)));
+    Ok(rows)
 }
 
 /// One list in both histories.
@@ -112,6 +136,23 @@ impl Comparison<'_> {
         Ok(Some(match can_end && was_told {
             true => ListingEnd::Expiry,
             false => ListingEnd::Removal,
+        }))
+    }
+
+    /// When the later history last ended a consent of the record. The access log has the reads until
+    /// then, which an earlier time would make look unlawful.
+    fn end_time(&self, record: PersonId) -> Read<Option<EndTime>> {
+        let listing = self.own.listing(self.list, record)?;
+        let Some(kept) = listing.and_then(|listing| listing.consent) else {
+            return Ok(None);
+        };
+        let consents = self.later.consents(record)?;
+        let of_list = consents.iter().filter(|stored| stored.list() == *self.list);
+        let last = of_list.map(|stored| stored.consent().ended_ms).max();
+        let last = last.filter(|time_ms| *time_ms > kept.consent().given_ms);
+        Ok(last.map(|time_ms| EndTime {
+            person: record.get(),
+            time_ms,
         }))
     }
 

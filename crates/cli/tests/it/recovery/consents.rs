@@ -104,7 +104,7 @@ async fn a_restore_repeats_the_end_of_every_consent_and_of_a_legal_basis() {
     shell(&desk, "banyan upgrade finalize");
     centre(
         &desk,
-        "purpose update loan --needs-consent --assurance certificate",
+        "purpose update loan --needs-consent --assurance certificate --paper-consent true",
     );
     for at in 0..CASES.len() {
         act(&desk, &pins, at, "consent");
@@ -115,6 +115,33 @@ async fn a_restore_repeats_the_end_of_every_consent_and_of_a_legal_basis() {
             act(&desk, &pins, at, verb);
         }
     }
+    let ended = |pin: &str| {
+        let line =
+            format!("--as centre@central customer followers {pin} --consistency linearizable");
+        json(&desk, &line, 0)["consents"][0]["ended"].take()
+    };
+    let withdrawn_at = ended(&pins[2]);
+    assert!(withdrawn_at.is_string());
+    // The restore discards this person's record.
+    let forms = "form_number,office,issued,pin,full_name,birth_date,sex,birth_registration_province\n\
+        1,C06,2021-06-01,040177444001,Vi Thị Muộn,1977-01-02,female,40\n";
+    std::fs::write(desk.folder.join("late.csv"), forms).unwrap();
+    let import = "--as centre@central import late.csv";
+    let on_paper = format!(
+        "banyan {BANK} customer add 040177444001 --name 'Vi Thị Muộn' --birth-date 1977-01-02 \
+         --consent-form F1 --purpose loan"
+    );
+    json(&desk, import, 0);
+    shell(&desk, &on_paper);
+    shell(
+        &desk,
+        "banyan pki issue citizen-9 --role citizen --dir cluster/pki",
+    );
+    json(
+        &desk,
+        "--contexts cluster/pki/contexts.toml --as citizen-9 customer end bank --purpose loan",
+        0,
+    );
     centre(&desk, "purpose update tax --needs-consent");
     archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
@@ -145,6 +172,9 @@ async fn a_restore_repeats_the_end_of_every_consent_and_of_a_legal_basis() {
         assert_eq!(Value::from_iter(states), json!([state]), "{verbs}");
     }
     assert!(!is_released(&desk, &pins[0], "tax"));
+    assert_eq!(ended(&pins[2]), withdrawn_at);
+    json(&desk, import, 0);
+    desk.types(&on_paper).ends_with(4);
     shell(&desk, "banyan verify");
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);

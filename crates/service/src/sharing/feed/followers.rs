@@ -8,6 +8,7 @@ use banyan_domain::{CalendarDate, PersonVersion, ViewFault};
 use banyan_storage::ReadView;
 use banyan_wire::directory::entry_id;
 use banyan_wire::internal_v1::{CustomerChange, FeedName, feed_update::Change};
+use banyan_wire::person::pin_to_wire;
 use banyan_wire::v1::{self, ErrorDetail, FollowerAction};
 
 use super::listings::Term;
@@ -216,24 +217,30 @@ pub(crate) async fn change_follower(
         {
             return Ok(None);
         }
-        // A hidden listing gets the same answer as none.
-        let Some(seen) = reading.read(|view| follower(view, &list, &person, Some(now_ms)))? else {
-            return Ok(None);
-        };
         let ends = request.action() == FollowerAction::End;
         let mut change = CustomerChange {
             list: Some(list.clone()),
             time_ms: now_ms,
             ..Default::default()
         };
-        for record in person.all_records() {
-            match reading.read(|view| view.listing(&list, record))? {
-                Some(it) if ends && seen.may_end && it.is_in_force() => {
-                    change.refuse.push(record.get())
+        // A hidden listing gets the same answer as none.
+        if let Some(seen) = reading.read(|view| follower(view, &list, &person, Some(now_ms)))? {
+            for record in person.all_records() {
+                match reading.read(|view| view.listing(&list, record))? {
+                    Some(it) if ends && seen.may_end && it.is_in_force() => {
+                        change.refuse.push(record.get());
+                    }
+                    Some(it) if !ends && it.refused => change.allow.push(record.get()),
+                    _ => {}
                 }
-                Some(it) if !ends && it.refused => change.allow.push(record.get()),
-                _ => {}
             }
+        }
+        let (own, pin) = (person.person.get(), pin_to_wire(person.pin.as_ref()));
+        if !ends
+            && !change.allow.contains(&own)
+            && reading.read(|view| view.is_pin_withdrawn(&list, &pin))?
+        {
+            change.allow.push(own);
         }
         Ok((change.refuse.len() + change.allow.len() > 0).then_some(Change::Customers(change)))
     };

@@ -114,6 +114,8 @@ tags! {
     pub COHORT = 0x70;
     /// Tag of the counts of births, deaths and moves.
     pub EVENTS = 0x71;
+    /// Tag of a PIN whose holder has withdrawn a consent.
+    pub(crate) WITHDRAWN_PIN = 0x77;
     /// Tag of the revision of the feed.
     pub(crate) REVISION = 0x78;
     /// Tag of a subscription.

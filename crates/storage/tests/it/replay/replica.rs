@@ -36,7 +36,7 @@ impl Replica {
             }
             ["feed", update] => {
                 let update = FeedUpdate::decode(&hex::decode(update).unwrap()[..]).unwrap();
-                self.apply(EntryKind::Feed(update));
+                self.apply(EntryKind::Feed(Box::new(update)));
             }
             ["put", key, value] => {
                 let [key, value] = [key, value].map(|it| hex::decode(it).unwrap());

@@ -4,6 +4,7 @@ use banyan_domain::values::Fault;
 use banyan_domain::{DocumentNumber, PersonVersion};
 use banyan_wire::errors::Code;
 use banyan_wire::internal_v1::StoredConsent;
+use banyan_wire::person::pin_to_wire;
 use banyan_wire::v1::{ConsentMethod, ErrorDetail};
 
 use super::{Batch, Outcome, Row, Tried};
@@ -33,8 +34,12 @@ impl Batch<'_> {
         }
         let (holder, person) = identity.find_to_list(self.reading, &self.purpose)?;
         // The dead sign nothing. Nor does the answer tell what became of somebody who has withdrawn.
+        let pin = pin_to_wire(person.as_ref().and_then(|person| person.pin.as_ref()));
+        let is_barred = self
+            .reading
+            .read(|view| view.is_pin_withdrawn(&self.list, &pin))?;
         let person = unless_withdrawn(self.reading, &self.list, person)?
-            .filter(|person| person.death.is_none());
+            .filter(|person| person.death.is_none() && !is_barred);
         let outcome = match &person {
             None => Outcome::Unmatched,
             Some(person) => match self.paper_outcome(person, &form)? {
