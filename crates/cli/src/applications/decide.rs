@@ -1,6 +1,7 @@
 //! An office's decisions on an application.
 
 use banyan_client::new_key;
+use banyan_domain::FindingCode;
 use banyan_wire::json::Accepted;
 use banyan_wire::json::applications::{Application, ChangedApplication, state};
 use banyan_wire::v1::{self, applied_command::Kind};
@@ -45,6 +46,9 @@ pub(crate) struct Approval {
     /// For a move or a split: confirm the consent of the dwelling's owner and any parents
     #[arg(long)]
     consented: bool,
+    /// For a birth: register the child although a similar one is already registered
+    #[arg(long)]
+    not_duplicate: bool,
     /// Code of the office making the entry [default: yours in the directory]
     #[arg(long, value_name = "CODE", env = "BANYAN_OFFICE")]
     office: Option<String>,
@@ -129,7 +133,10 @@ impl Approval {
             .client
             .get_application(session.node.as_deref(), request);
         let it = found.await?.answer.application.unwrap_or_default();
+        // A retry of an approval only gets its outcome.
+        let is_approved = it.state() == v1::ApplicationState::Approved;
         let mut filing = it.filing.unwrap_or_default();
+        let may_duplicate = filing.procedure() == v1::Procedure::Birth && !is_approved;
         if let Some(kind) = filing.command.as_mut().and_then(|it| it.kind.as_mut()) {
             if let Some(request) = as_request(kind) {
                 *kind = Kind::RequestMove(request);
@@ -158,7 +165,30 @@ impl Approval {
             document: Some(document),
             kind: Some(v1::command::Kind::ApproveApplication(approval.into())),
         };
+        if may_duplicate && !self.not_duplicate && !self.write.dry_run {
+            Box::pin(require_new_child(global, command.clone())).await?;
+        }
         Box::pin(submit(global, &self.write, it.id, command)).await
+    }
+}
+
+/// The child may have been registered at a counter or from an outbox while the application waited.
+async fn require_new_child(global: &Global, command: v1::Command) -> Result<(), Failure> {
+    let trial = Write {
+        dry_run: true,
+        key: None,
+    };
+    let (.., outcome) = write::decide(global, &trial, command).await?;
+    let is_duplicate =
+        |finding: &v1::Finding| finding.code == FindingCode::PossibleDuplicate.label();
+    match outcome.result {
+        Some(v1::outcome::Result::Accepted(accepted))
+            if accepted.findings.iter().any(is_duplicate) =>
+        {
+            let failure = Failure::new(Exit::Rejected, "this child seems to be registered already");
+            Err(failure.with_advice("Nothing was written. --dry-run shows the similar records. Refuse the application, or add --not-duplicate if it is another child."))
+        }
+        _ => Ok(()),
     }
 }
 

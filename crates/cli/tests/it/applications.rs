@@ -115,6 +115,7 @@ async fn an_office_lists_shows_and_decides() {
         events.contains("temporary_residence more_asked"),
         "{events}"
     );
+    a_birth_that_was_registered_meanwhile_is_held(&office, &an);
     drop(cluster);
     std::fs::remove_dir_all(&desk.folder).unwrap();
 }
@@ -230,4 +231,29 @@ fn a_move_is_refused_and_another_approved(office: &Office<'_>, pin: &str) {
     let number = &office.show(&id)["move_number"];
     centre(desk, &format!("move confirm {pin} --number {number}"));
     assert_eq!(office.show(&id)["state"], "approved");
+}
+
+fn a_birth_that_was_registered_meanwhile_is_held(office: &Office<'_>, mother: &str) {
+    let birth = json!({"name": {"family": "Lô", "given": "Na"}, "birth_date": day(0), "sex": "female",
+        "birth_registration_place": {"province": "40", "ward": "16681"},
+        "mother": {"name": {"family": "Lô", "given": "An"}, "pin": mother}});
+    let filing = json!({"procedure": "birth", "command": {"register_birth": birth}});
+    let id = office.file(mother, &filing, &[]);
+    let command = json!({"office": "HT.7", "legal_basis": "birth_registration",
+        "document": {"kind": "birth_certificate", "number": "KS-1"}, "register_birth": birth});
+    office.post("centre@central", "/commands", &json!({"command": command}));
+
+    let before = office.show(&id);
+    let approve = format!(
+        "approve {id} --expected-version {} --office HT.7 --key {}",
+        before["version"],
+        key()
+    );
+    let held = office
+        .desk
+        .types(&format!("banyan --as centre@central application {approve}"));
+    assert!(held.ends_with(3).err.contains("--not-duplicate"));
+    assert_eq!(office.show(&id)["state"], before["state"]);
+    let approved = office.json(&format!("{approve} --not-duplicate"));
+    assert_eq!(office.json(&approve)["pin"], approved["pin"]);
 }
