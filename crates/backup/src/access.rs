@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use banyan_objects::{Error, Objects};
 use banyan_storage::ChainError;
-use banyan_wire::internal_v1::{AccessSegment, ArchivedRecord};
+use banyan_wire::internal_v1::{AccessSegment, ArchivedRecord, ChainHead};
 use banyan_wire::record::access::ChainId;
 pub(crate) use chain::Expected;
 use futures::{StreamExt as _, stream};
@@ -242,6 +242,23 @@ pub(crate) fn object_of(id: ChainId) -> String {
 }
 
 impl Repository {
+    /// The end of every stream of access records whose hash is known.
+    pub(crate) async fn chain_ends(&self) -> Result<Vec<ChainHead>> {
+        let mut reads = Vec::new();
+        for directory in DIRECTORIES {
+            let streams = self.directories(directory).await?;
+            for id in streams.iter().filter_map(|name| chain::id_of(name)) {
+                reads.push(async move {
+                    let head = self.chain_head(directory, id).await?;
+                    Ok((!head.last.is_empty()).then(|| id.at(head.next, head.last.into())))
+                });
+            }
+        }
+        let ends = stream::iter(reads).buffered(chain::HEADS_CONCURRENCY);
+        let ends = ends.collect::<Vec<_>>().await;
+        ends.into_iter().filter_map(Result::transpose).collect()
+    }
+
     /// The head for a writer; the default if it is missing or unreadable, so that it is rebuilt.
     async fn chain_head(&self, directory: &str, id: ChainId) -> Result<Head> {
         let head = or_damage(self.head(&chain::stream_of(directory, id)).await)?;

@@ -18,10 +18,11 @@ use banyan_domain::NodeId;
 use banyan_io::blocking::Resource;
 use banyan_objects::Objects;
 use banyan_storage::Stores;
+use banyan_wire::internal_v1::ChainHead;
 use banyan_wire::v1::{BackupTarget, RunBackupResponse};
 pub use survey::BackupStatus;
 use tokio::runtime::Handle;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, OnceCell, watch};
 use tokio::time::Instant;
 
 use crate::error::{BackupError, Result, local, unavailable};
@@ -66,6 +67,7 @@ pub struct Agent {
     log_ms: AtomicI64,
     access_ms: AtomicI64,
     restoring_access: AtomicBool,
+    archived_chains: OnceCell<Vec<ChainHead>>,
     /// Whether the operator's latest request to restore access records accepts their loss.
     accepts_lost_records: AtomicBool,
     known: std::sync::Mutex<Known>,
@@ -121,6 +123,7 @@ impl Agent {
             log_ms: AtomicI64::new(0),
             access_ms: AtomicI64::new(SystemClock.now().get()),
             restoring_access: AtomicBool::new(is_restoring),
+            archived_chains: OnceCell::new(),
             accepts_lost_records: AtomicBool::new(false),
             known: std::sync::Mutex::new(known),
         })

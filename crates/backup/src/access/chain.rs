@@ -13,10 +13,9 @@ use crate::error::{BackupError, Result, damaged, local, or_damage};
 use crate::rotation::Rotation;
 use crate::stream::Head;
 
-/// The number of access records that scheduled work reads in one run.
 /// The records that a rotating verification reads together.
 const BLOCK_RECORDS: u64 = 10_000;
-const HEADS_CONCURRENCY: usize = 32;
+pub(super) const HEADS_CONCURRENCY: usize = 32;
 
 /// The streams that hold one chain.
 #[derive(Default)]
@@ -201,7 +200,7 @@ pub(super) fn stream_of(directory: &str, id: ChainId) -> String {
     format!("{directory}/{}", name_of(id))
 }
 
-fn id_of(stream: &str) -> Option<ChainId> {
+pub(super) fn id_of(stream: &str) -> Option<ChainId> {
     let (node, chain) = stream.rsplit('/').next()?.split_once('.')?;
     Some(ChainId {
         node: node.parse().ok()?,

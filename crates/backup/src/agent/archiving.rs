@@ -2,8 +2,10 @@
 //! node archives its own access records.
 
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
 use banyan_consensus::{Clock as _, SystemClock};
+use banyan_wire::internal_v1::ChainHead;
 use futures::future::BoxFuture;
 
 use super::{Agent, age, vanished};
@@ -12,6 +14,8 @@ use crate::error::{BackupError, Result, local};
 
 /// A follower archives the log once it lags by this many intervals.
 pub(super) const TAKEOVER_INTERVALS: u32 = 3;
+/// How long shipping waits for a repository that does not answer.
+const CHAINS_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Agent {
     /// Runs one round of archiving. If it is `requested`, a follower does not leave the log to the
@@ -100,6 +104,25 @@ impl Agent {
         access?;
         record(&self.access_ms, now);
         Ok(started)
+    }
+
+    /// Where the archived access chains ended at the first call. If the whole cluster was reverted
+    /// to older disks, only the repository knows that they went further.
+    pub fn archived_chains(&self) -> BoxFuture<'_, &[ChainHead]> {
+        let ends = async {
+            match self.repository().await? {
+                Some(repository) => repository.chain_ends().await,
+                None => Ok(Vec::new()),
+            }
+        };
+        // Shipping must go on without the repository. Archiving reports what is wrong with it.
+        let read = || async {
+            match tokio::time::timeout(CHAINS_TIMEOUT, ends).await {
+                Ok(Ok(ends)) => ends,
+                Ok(Err(_)) | Err(_) => Vec::new(),
+            }
+        };
+        Box::pin(async { self.archived_chains.get_or_init(read).await.as_slice() })
     }
 
     /// Whether access records from before a restore are still being read from the repository.

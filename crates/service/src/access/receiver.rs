@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use banyan_consensus::{Member, Role, Status};
 use banyan_domain::NodeId;
 use banyan_storage::ChainError;
-use banyan_wire::internal_v1::{AccessSegment, ShipReply, ShipRequest};
+use banyan_wire::internal_v1::{AccessSegment, ChainHead, ShipReply, ShipRequest};
 use banyan_wire::record::access::{ChainId, Heads};
 use banyan_wire::v1::UnreportedSite;
 use futures::future::BoxFuture;
@@ -118,6 +118,19 @@ impl<'a> Chains<'a> {
         if replicates {
             segments = self.lacking(&ours, &theirs).await;
         }
+        let mut archived = Vec::new();
+        if let Some(backups) = &service.backups {
+            let is_ahead =
+                |head: &&ChainHead| head.node == from.get() && head.next > ours.of(head.id()).next;
+            archived.extend(
+                backups
+                    .archived_chains()
+                    .await
+                    .iter()
+                    .filter(is_ahead)
+                    .cloned(),
+            );
+        }
         let heads = ours
             .0
             .into_values()
@@ -126,6 +139,7 @@ impl<'a> Chains<'a> {
             heads: heads.collect(),
             segments,
             charged: None,
+            archived,
         })
     }
 

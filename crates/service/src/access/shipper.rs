@@ -98,6 +98,14 @@ async fn exchange(
         }
     };
     let reply = reply.map_err(ChainError::Store)?;
+    if !reply.archived.is_empty() {
+        // The first call carries no records, so none gets a number that the archive has used.
+        let archived = reply.archived;
+        let check = chains.blocking(move |stores| has_branched(&stores.journal, &archived));
+        if let Err(error) = check.await {
+            chains.report(&error);
+        }
+    }
     let heads = Heads::from_iter(reply.heads);
     let mut more = theirs.is_none_or(|before| sent_most && before != heads);
     *known = Some((leader.member.node, heads));
@@ -110,6 +118,18 @@ async fn exchange(
 
 fn is_full(segments: &[AccessSegment]) -> bool {
     segments.iter().map(|it| it.encoded_len()).sum::<usize>() >= SHIPMENT_BYTES
+}
+
+/// Continues the journal as a new chain if one of its `copies` contradicts it.
+fn has_branched(journal: &Journal, copies: &[ChainHead]) -> Result<bool, ChainError> {
+    let id = journal.chain()?;
+    for head in copies.iter().filter(|head| Some(head.id()) == id) {
+        if journal.branch_if_forked(head)? {
+            tracing::error!(chain = %head.id(), "the journal contradicts a copy and continues as a new chain");
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn from_journal(
@@ -125,8 +145,7 @@ fn from_journal(
         });
     };
     let (end, head) = (journal.sequences().end, theirs.of(id));
-    if journal.branch_if_forked(&head)? {
-        tracing::error!(chain = %id, "the journal contradicts its shipped records and continues as a new chain");
+    if has_branched(journal, std::slice::from_ref(&head))? {
         return Ok(ShipRequest::default());
     }
     let (mut segments, mut next, mut bytes) = (Vec::new(), head.next, 0);

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::{WITHIN, finish, healthy, json, shows};
 use crate::backup::{archived, look_up, refused, shell, start};
 use crate::cards::{register, resident};
-use crate::desk::{self, Nodes};
+use crate::desk::{self, Nodes, eventually};
 
 const REPLACE: &str = "restore --from repo --confirm banyan-typed";
 
@@ -286,6 +286,53 @@ async fn a_reverted_cluster_cannot_splice_into_the_archive() {
     let cluster = start(&desk, &[]).await;
     later.iter().for_each(|pin| look_up(&desk, pin, 0));
     look_up(&desk, &undone, 4);
+    finish(cluster, desk);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reverted_node_that_archives_no_journal_starts_a_new_access_chain() {
+    let (mut cluster, desk) = Nodes::VoterAndProvince.start().await;
+    let pin = register(&desk, 1);
+    look_up(&desk, &pin, 0);
+    json(&desk, "backup create --to repo", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    shell(&desk, "cp -a cluster/nodes snapshot");
+    let read = async |times: usize| {
+        (0..times).for_each(|_| look_up(&desk, &pin, 0));
+        let list =
+            format!("banyan --json --as auditor@central access list --pin {pin} --limit 1000");
+        let shipped = || {
+            let log = desk.types(&list).out;
+            (log.matches("GetPerson").count() > times)
+                .then_some(())
+                .ok_or(log)
+        };
+        eventually("the records", shipped).await;
+    };
+    let mut cluster = start(&desk, &[]).await;
+    read(3).await;
+    json(&desk, "backup create", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    shell(
+        &desk,
+        "rm -r cluster/nodes repo/access/journals && mv snapshot cluster/nodes",
+    );
+
+    let mut cluster = start(&desk, &[]).await;
+    read(30).await;
+    json(&desk, "backup create --take-over", 0);
+    cluster.stop(WITHIN).await.unwrap();
+    drop(cluster);
+    json(&desk, &format!("backup {REPLACE}"), 0);
+    let cluster = start(&desk, &[]).await;
+    shows(
+        &desk,
+        "banyan --as auditor@central access verify >&2 && echo intact",
+        "intact",
+    )
+    .await;
     finish(cluster, desk);
 }
 
