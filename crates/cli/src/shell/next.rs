@@ -54,7 +54,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::LinkRefused
         | Code::MemberNotFound
         | Code::ItemNotListed => "banyan COMMAND --help",
-        Code::ConfirmationRefused => "banyan person get -",
+        Code::ConfirmationRefused => SHOW_RECORD,
         Code::DocumentKeyMissing => "banyan pki document-key --help",
         Code::CardRefused | Code::ImageNotStored => "banyan card get -",
         Code::ImageStoreUnavailable => "banyan explain BNY-0418",
@@ -101,7 +101,7 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
         | Code::DateBeforeBirth
         | Code::NotMergeable
         | Code::OfficerNamed
-        | Code::DeathBeforeBirth => "banyan person get -",
+        | Code::DeathBeforeBirth => SHOW_RECORD,
         Code::CmndAlreadyRegistered => "banyan person get --cmnd NUMBER",
         Code::FormAlreadyRegistered
         | Code::PersonNotFound
@@ -169,6 +169,8 @@ pub(crate) fn after(code: Code) -> Option<&'static str> {
     })
 }
 
+const SHOW_RECORD: &str = "banyan person get -";
+
 /// Whom most refusals of policy lead to.
 const BY_CENTRE: &str = "banyan --as centre@central ...";
 
@@ -215,7 +217,11 @@ impl Typed {
 
     /// The next command with the contexts file and the principal that it needs.
     pub(crate) fn complete(&self, next: &str) -> String {
-        let next = next.replace(TYPED, &self.command);
+        let next = match (self.command.split(' ').next(), next) {
+            // These commands change the directory, and no person's record.
+            (Some(noun @ ("org" | "purpose")), SHOW_RECORD) => format!("banyan {noun} list"),
+            _ => next.replace(TYPED, &self.command),
+        };
         // At the centre another officer decides.
         if let Some(site) = &self.centre
             && next == BY_CENTRE
@@ -380,6 +386,8 @@ mod tests {
         }
         let next = "banyan person get -";
         assert_eq!(Typed::default().complete(next), next);
+        let of_directory = self::typed("banyan org list --as a@b");
+        assert_eq!(of_directory.complete(next), "banyan --as a@b org list");
         let refused = self::typed(
             "banyan death annul - --expected-version 2 --reason r --office o --document d --as centre@central",
         );

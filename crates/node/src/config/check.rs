@@ -26,10 +26,10 @@ pub fn check_file(file: &Path) -> Result<CheckReport, LoadError> {
         path: file.to_owned(),
         source,
     })?;
-    let is_node = text
-        .parse::<toml::Table>()
-        .is_ok_and(|table| table.contains_key("node") || table.contains_key("tls"));
-    if is_node {
+    // A file with a syntax error still shows by its sections what it is.
+    let (table, _syntax_errors) = toml::de::DeTable::parse_recoverable(&text);
+    let is_of_node = |key: &str| matches!(key, "node" | "tls");
+    if table.get_ref().keys().any(|key| is_of_node(key.get_ref())) {
         Ok(check_node(file, &text))
     } else {
         Ok(check_topology(&text))

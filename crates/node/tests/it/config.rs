@@ -239,6 +239,10 @@ fn a_file_that_is_not_toml_is_refused_with_its_line() {
     let (_folder, file) = folder("[node\nname = 1");
     let text = NodeConfig::load(&file).unwrap_err().to_string();
     assert!(text.contains("line 1"), "{text}");
+    let (_folder, file) = folder(&format!("{GOOD}\n[storage]\nblock_cache = 64 MiB\n"));
+    let checked = banyand(&["config", "check", "--json"], &file);
+    let told: serde_json::Value = serde_json::from_slice(&checked.stdout).unwrap();
+    assert_eq!(told["files"][0]["kind"], "node configuration");
 }
 
 #[test]
