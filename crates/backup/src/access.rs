@@ -244,6 +244,8 @@ pub(crate) fn object_of(id: ChainId) -> String {
 impl Repository {
     /// The end of every stream of access records whose hash is known.
     pub(crate) async fn chain_ends(&self) -> Result<Vec<ChainHead>> {
+        // A directory that is not mounted would list nothing.
+        self.check_exists().await?;
         let mut reads = Vec::new();
         for directory in DIRECTORIES {
             let streams = self.directories(directory).await?;

@@ -67,7 +67,9 @@ pub struct Agent {
     log_ms: AtomicI64,
     access_ms: AtomicI64,
     restoring_access: AtomicBool,
+    /// The ends of the archived access chains, and whether shipping has waited for them.
     archived_chains: OnceCell<Vec<ChainHead>>,
+    awaited_chains: OnceCell<()>,
     /// Whether the operator's latest request to restore access records accepts their loss.
     accepts_lost_records: AtomicBool,
     known: std::sync::Mutex<Known>,
@@ -124,6 +126,7 @@ impl Agent {
             access_ms: AtomicI64::new(SystemClock.now().get()),
             restoring_access: AtomicBool::new(is_restoring),
             archived_chains: OnceCell::new(),
+            awaited_chains: OnceCell::new(),
             accepts_lost_records: AtomicBool::new(false),
             known: std::sync::Mutex::new(known),
         })

@@ -70,6 +70,10 @@ impl Agent {
             return Ok(true);
         }
 
+        let chains = match in_use && self.awaited_chains.initialized() {
+            true => Box::pin(self.read_chains()).await,
+            false => Ok(()),
+        };
         // Read before the position, so that the position covers it.
         let staleness = replica.consensus.staleness();
         let fresh_ms = staleness.map_or(0, |age| now - age.as_millis() as i64 - 1);
@@ -89,7 +93,7 @@ impl Agent {
         if !claim.may_write() {
             return Err(BackupError::Invalid(claim.conflict.unwrap_or_default()));
         }
-        let (mut access, started) = (journal, claim.head.is_some());
+        let (mut access, started) = (journal.and(chains), claim.head.is_some());
         if let Some(mut head) = claim.head {
             if is_eager || age(head.complete_ms) > self.interval() * TAKEOVER_INTERVALS {
                 // The log anchors access records, so they go first.
@@ -106,23 +110,30 @@ impl Agent {
         Ok(started)
     }
 
-    /// Where the archived access chains ended at the first call. If the whole cluster was reverted
-    /// to older disks, only the repository knows that they went further.
+    /// Where the archived access chains ended when they were first read. If the whole cluster was
+    /// reverted to older disks, only the repository knows that they went further.
     pub fn archived_chains(&self) -> BoxFuture<'_, &[ChainHead]> {
-        let ends = async {
+        #[expect(
+            clippy::let_underscore_must_use,
+            reason = "shipping must go on; archiving tries again and reports the failure"
+        )]
+        let wait = || async {
+            let _ = tokio::time::timeout(CHAINS_TIMEOUT, self.read_chains()).await;
+        };
+        Box::pin(async move {
+            self.awaited_chains.get_or_init(wait).await;
+            self.archived_chains.get().map_or(&[][..], Vec::as_slice)
+        })
+    }
+
+    async fn read_chains(&self) -> Result<()> {
+        let read = || async {
             match self.repository().await? {
                 Some(repository) => repository.chain_ends().await,
                 None => Ok(Vec::new()),
             }
         };
-        // Shipping must go on without the repository. Archiving reports what is wrong with it.
-        let read = || async {
-            match tokio::time::timeout(CHAINS_TIMEOUT, ends).await {
-                Ok(Ok(ends)) => ends,
-                Ok(Err(_)) | Err(_) => Vec::new(),
-            }
-        };
-        Box::pin(async { self.archived_chains.get_or_init(read).await.as_slice() })
+        self.archived_chains.get_or_try_init(read).await.map(drop)
     }
 
     /// Whether access records from before a restore are still being read from the repository.
