@@ -270,8 +270,12 @@ features! {
     SeveralCorrections: RELEASE_0_5, Enabled;
     /// A purpose without a legal basis needs consent, which a citizen gives by signing in.
     Consent: RELEASE_0_5, Enabled;
-    /// A remarriage whose corrected date precedes the earlier wedding does not end that marriage.
-    RedatedRemarriage: RELEASE_0_5, Enabled;
+    /// A wedding ends no registered marriage that began after it.
+    RemarriageInOrder: RELEASE_0_5, Migration;
+    /// Each possible duplicate of a record can dispute its marital status, not only the first.
+    DisputeByAnyDuplicate: RELEASE_0_5, Enabled;
+    /// A parting gives back only a card that was revoked during its own merge.
+    PartingOwnCards: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

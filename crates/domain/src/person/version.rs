@@ -295,11 +295,15 @@ impl PersonVersion {
     /// A record that an officer reported, or the registration flagged, as the same person's.
     #[must_use]
     pub fn possible_duplicate(&self) -> Option<PersonId> {
-        let mut links = self.links.iter();
-        let reported = links.find(|link| link.tie == RelationshipRole::MayBeSame && link.holds());
-        reported
-            .map(|link| link.person)
-            .or_else(|| self.findings.iter().find_map(Finding::duplicate))
+        self.possible_duplicates().next()
+    }
+
+    /// All such records, the reported ones first.
+    pub fn possible_duplicates(&self) -> impl Iterator<Item = PersonId> {
+        let links = self.links.iter();
+        let reported = links.filter(|link| link.tie == RelationshipRole::MayBeSame && link.holds());
+        let flagged = self.findings.iter().filter_map(Finding::duplicate);
+        reported.map(|link| link.person).chain(flagged)
     }
 
     /// Whether this is a test person, who is outside every count, list and event (ADR 0040). Those get their numbers at birth.

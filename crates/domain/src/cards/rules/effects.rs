@@ -231,7 +231,11 @@ fn choose_remaining(
             CardValue::Number(card.id.0),
         );
     }
-    if card.cause == Some(CardCause::Merged) && (card.imported || has_lapsed(work, card)?) {
+    if card.cause == Some(CardCause::Merged)
+        && (card.imported || has_lapsed(work, card)?)
+        && (!work.has(Feature::PartingOwnCards)
+            || entered_state(work, card)?.provenance.position >= parted.provenance.position)
+    {
         give_back(work, writer, card, kept)?;
     }
     Ok(())

@@ -2,6 +2,7 @@
 //! implied couple, a guardianship after an adoption, and the start of a birth's links.
 
 use super::couples::is_married_unlinked;
+use super::marriages::ends_before_wedding;
 use super::members::has_relation_despite_address;
 use super::parents::{adopted_on, is_misdated};
 use super::{At, Family};
@@ -23,6 +24,7 @@ pub(crate) fn may_rest_on_assumption(person: &PersonVersion) -> bool {
 fn is_due_by_itself(person: &PersonVersion) -> bool {
     let is_outdated = |link: &Link| {
         is_misdated(person, link)
+            || ends_before_wedding(link)
             || link.tie == Role::Guardian
                 && link.is_standing()
                 && adopted_on(person, link).is_some()

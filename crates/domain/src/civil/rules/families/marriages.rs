@@ -9,6 +9,7 @@ use crate::civil::entered::LaterSpouse;
 use crate::civil::rules::death_links::{died, lasts};
 use crate::civil::rules::link_eligibility::is_under;
 use crate::civil::rules::reciprocal_links::{at_once, overlaps};
+use crate::engine::gates::Feature;
 use crate::law::Rule;
 use crate::{
     CalendarDate, CommandName, DeathDate, FindingCode, Link, LinkEnding, MaritalStatus, PersonData,
@@ -29,6 +30,15 @@ type Marriage = (Option<MaritalStatus>, Option<RelatedPerson>);
 
 fn is_valid(link: &Link) -> bool {
     link.tie == Role::Spouse && !link.is_void()
+}
+
+/// Whether a remarriage has ended a registered marriage before it began.
+pub(super) fn ends_before_wedding(link: &Link) -> bool {
+    link.ended.as_ref().is_some_and(|end| {
+        end.how == LinkEnding::Remarriage
+            && !link.is_undated()
+            && end.date.certainly_before(link.since.into())
+    })
 }
 
 impl Family<'_> {
@@ -261,6 +271,11 @@ impl Family<'_> {
             }
         });
         days.retain(|day| earlier.is_empty() || this.since < *day);
+        let is_ordered =
+            |at| Feature::RemarriageInOrder.indexes(self.work.features, self.after(at).person);
+        if !this.is_undated() && (is_ordered(at) || is_ordered(link.1)) {
+            days.retain(|day| this.since <= *day);
+        }
         days.extend(
             again
                 .iter()

@@ -7,12 +7,10 @@ use super::{Stop, blocked_by};
 use crate::civil::entered::DERIVED_FIELDS;
 use crate::civil::rules::death_links::died;
 use crate::civil::rules::{link, link_eligibility};
-use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
 use crate::engine::rules::work::Work;
 use crate::law::Rule;
 use crate::mistakes::revision::EventEffect;
-use crate::registers::kept_record;
 use crate::{
     CalendarDate, CommandName, Link, LinkEnd, LinkEnding, LinkPersons, MaritalStatus, PersonId,
     PersonVersion, Rejection, RelationshipKind, RelationshipRole as Role, RevertRule,
@@ -291,10 +289,7 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
             .iter()
             .filter(|it| !party.before.remarriages().contains(it))
         {
-            if died(&work.record(added.former)?).is_some_and(|it| it.certainly_after(day))
-                || work.has(Feature::RedatedRemarriage)
-                    && wed_after(work, &party.next, added.former, day)?
-            {
+            if died(&work.record(added.former)?).is_some_and(|it| it.certainly_after(day)) {
                 party
                     .next
                     .entered_mut()
@@ -304,26 +299,6 @@ pub(super) fn redate(work: &Work<'_>, mut event: Event, day: CalendarDate) -> Re
         }
     }
     Ok(event.into_change(link::made(pair.bond), Some(day.into())))
-}
-
-/// Whether a person first married `former` after a day. Unlike the date of death, this is still
-/// known once the death is annulled.
-fn wed_after(
-    work: &Work<'_>,
-    person: &PersonVersion,
-    former: PersonId,
-    day: CalendarDate,
-) -> Result<bool, Stop> {
-    let records = Vec::from_iter(
-        kept_record(work.view, former)?
-            .iter()
-            .flat_map(PersonVersion::all_records),
-    );
-    let marriages = person.links.iter().filter(|link| {
-        link.tie == Role::Spouse && !link.is_void() && records.contains(&link.person)
-    });
-    let first = marriages.min_by_key(|link| link.since);
-    Ok(first.is_some_and(|link| !link.is_undated() && link.since > day))
 }
 
 pub(super) fn redate_end(mut event: Event, day: CalendarDate) -> Result<Change, Stop> {

@@ -123,8 +123,11 @@ pub(super) fn is_disputed(view: &dyn View, person: &PersonVersion) -> Result<boo
             || spouse.data.marital_status.is_some() && !is_married(&spouse)
             || holder(&spouse)?.is_some_and(|it| it.person != person.person));
     }
-    let duplicate = person.possible_duplicate();
-    let mut others = Vec::from_iter(duplicate);
+    let mut duplicates = Vec::from_iter(person.possible_duplicates());
+    if duplicates.len() > 1 && !Feature::DisputeByAnyDuplicate.is_on(view.features()?) {
+        duplicates.truncate(1);
+    }
+    let mut others = duplicates.clone();
     if let Some(term) = person.pin.map(Term::of_named) {
         others.extend(view.first_by_term(&term)?);
         let mut rest = view.others_by_term(&term, NAMED_BY_MAX)?;
@@ -140,7 +143,7 @@ pub(super) fn is_disputed(view: &dyn View, person: &PersonVersion) -> Result<boo
         let other = view
             .version(id)?
             .filter(|it| !it.is_gone() && is_married(it));
-        if other.is_some_and(|it| Some(id) == duplicate || named(&it) == person.pin) {
+        if other.is_some_and(|it| duplicates.contains(&id) || named(&it) == person.pin) {
             return Ok(true);
         }
     }
