@@ -464,7 +464,9 @@ fn random_histories_with_applications_break_no_law() {
 
 #[test]
 fn rare_histories_with_applications_break_no_law() {
-    for seed in [59, 123] {
+    for seed in [
+        59, 123, 166, 254, 269, 451, 469, 629, 765, 777, 868, 991, 1215, 1309, 1603, 1872, 1995,
+    ] {
         let broken = History::random(Rules::Online, seed).verdict.broken;
         assert!(broken.is_empty(), "seed {seed}: {broken:?}");
     }
@@ -566,7 +568,7 @@ fn rare_seeds_of_the_long_run_break_no_law() {
     let seeds = [
         458, 9896, 10172, 10222, 11105, 11107, 11969, 12173, 12596, 12821, 822, 1505, 1634, 1997,
         3175, 3281, 3747, 4086, 4806, 4845, 5401, 5605, 5654, 5882, 8642, 8656, 8922, 9336, 9395,
-        9581, 9962, 13388, 13667, 2834, 3134, 8923, 9074,
+        9581, 9962, 13388, 13667, 2834, 3134, 8923, 9074, 1_004_788,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(any_rules(seed), seed).verdict.broken));
     let broken = Vec::from_iter(verdicts.iter().filter(|it| !it.1.is_empty()));

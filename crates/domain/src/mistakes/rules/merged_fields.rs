@@ -18,7 +18,7 @@ use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     Duplicate, DuplicateStep, EventKind, FIELDS, FieldValue, Finding, FindingCode, MaritalStatus,
     PersonData, PersonField, PersonId, PersonVersion, Place, Rejection, RelationToHead,
-    RelationshipRole, VersionNumber, ViewFault,
+    RelationshipRole, TemporaryStay, VersionNumber, ViewFault,
 };
 
 /// The officer's choice for a field: whether to take the closed record's value.
@@ -346,6 +346,11 @@ pub(crate) fn restore(
         returns &= work.household(id)?.members.len() < HOUSEHOLD_MEMBERS_MAX;
     }
     filling.undo(kept, ours, returns);
+    let then = &filling.then.data;
+    if work.has(Feature::StayTerms) && kept.data.temporary_residence != then.temporary_residence {
+        let stay = TemporaryStay::without_change(&kept.data, &before.data, then, work.today());
+        Arc::make_mut(&mut ours.data).temporary_residence = stay;
+    }
     for (item, late) in merged_dates::superseded(work, ours)? {
         item.copy(item.stated_by(&late), Arc::make_mut(&mut ours.data));
     }

@@ -366,9 +366,14 @@ pub(crate) fn mark(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFault
         else {
             continue;
         };
-        // An annulment leaves the others who moved with the person where they are.
+        // An annulment leaves the others who moved with the person where they are. A fellow
+        // tenant from another household keeps the stay, too.
         let stays = follows
-            && EventEffect::of(versions.get(at + 1), &versions[at]) == Some(EventEffect::Residence);
+            && match EventEffect::of(versions.get(at + 1), &versions[at]) {
+                Some(EventEffect::Residence) => true,
+                Some(EventEffect::Fields) => stays::is_joint(work, &amends.event),
+                _ => false,
+            };
         if !stays && Standing::of(&versions[at], &versions) != Standing::Reverted {
             let done = Amendment {
                 event: versions[at].version,

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::{Host, TemporaryStay};
+use super::{Host, PersonData, TemporaryStay};
 use crate::units::UnitsOn;
 use crate::values::address::streets_agree;
 use crate::values::date::CalendarDate;
@@ -146,6 +146,36 @@ impl TemporaryStay {
     pub(crate) fn pruned(&self, today: CalendarDate, since: CalendarDate) -> Option<Self> {
         let first = self.live_terms(today).next()?;
         self.retain(|term| term.from >= first.from || !term.is_over(since))
+    }
+
+    /// The terms of `now` without the change from `before` to `made`, although they have changed
+    /// since. A removed term returns if it lasts until `today`, on the days that later ones leave.
+    pub(crate) fn without_change(
+        now: &PersonData,
+        before: &PersonData,
+        made: &PersonData,
+        today: CalendarDate,
+    ) -> Option<Self> {
+        let [now, before, made] = [now, before, made].map(|it| it.temporary_residence.as_ref());
+        let find = |stay: Option<&Self>, term: &Self| {
+            let mut terms = stay?.terms();
+            let found = terms.find(|it| it.from == term.from && it.place == term.place);
+            found.map(Self::alone)
+        };
+        let is_removed = |term: &Self| find(made, term).is_none() && !term.is_over(today);
+        let mut all = before.and_then(|stay| stay.retain(is_removed));
+        for term in now.into_iter().flat_map(Self::terms) {
+            // Of a term that the change added, only the days of a later renewal stay.
+            let added = find(made, term).filter(|_| find(before, term).is_none());
+            let kept = added.map_or(Some(term.alone()), |added| term.cut_after(&added));
+            if let Some(kept) = kept {
+                all = all.map_or(Some(kept.clone()), |all| all.with_term(&kept));
+            }
+        }
+        match all {
+            Some(all) if all.terms().count() > STAY_TERMS_MAX => now.cloned(),
+            all => all,
+        }
     }
 
     /// Completes a corrected stay with what its sender may not know of: the host of the same term,

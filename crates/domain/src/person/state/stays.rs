@@ -283,10 +283,20 @@ fn follow(stays: &mut Vec<HeldStay>, before: &PersonVersion, after: &PersonVersi
         let never_held = match cause {
             Cause::Correction => true,
             Cause::Redating(wrong) => old.from() == wrong,
-            Cause::Registration => terms(after)
-                .any(|new| new.from() <= old.from() && !terms(before).any(|it| is_same(it, new))),
+            Cause::Registration => terms(after).any(|new| {
+                let is_renewed_over = old.from().is_some_and(|from| !new.is_over(from));
+                new.from() <= old.from()
+                    && (is_renewed_over || !terms(before).any(|it| is_same(it, new)))
+            }),
             Cause::End(day) => {
                 stays[index].end(day);
+                // The stays that it replaced do not return if it is left without a day.
+                if let Some(from) = old.from()
+                    && (day..=after.day_entered()).contains(&from)
+                {
+                    let replaced = stays[..index].iter_mut().filter(|it| it.from < Some(from));
+                    replaced.for_each(|stay| stay.end(from));
+                }
                 false
             }
             Cause::Merge => false,

@@ -18,6 +18,7 @@ use super::town::Town;
 
 /// After how many commands each agency reads.
 const PACES: [usize; 4] = [1, 3, 7, 19];
+const FOLLOW_STAYS: [&str; 2] = ["temporary_residence", "current_residence"];
 
 #[derive(Default)]
 pub(super) struct Feeds {
@@ -63,6 +64,11 @@ impl Feeds {
                         held.differences(&Answer::of(view, it, &released, day), &released)
                     });
                     now.retain(|name| then.contains(name));
+                    // Nor of a later change that a stay's first or last day has hidden.
+                    let heard = view.version_at(held.0.person, held.0.version).unwrap();
+                    let heard = Answer::of(view, &heard.unwrap(), &released, today);
+                    let outdated = held.differences(&heard, &released);
+                    now.retain(|name| !FOLLOW_STAYS.contains(&&**name) || !outdated.contains(name));
                     now
                 });
             }

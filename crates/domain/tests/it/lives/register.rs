@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use banyan_domain::mistakes::Standing;
 use banyan_domain::person::{Stays, read};
 use banyan_domain::{
-    CalendarDate, Command, CommandName, MemoryView, PersonId, PersonVersion, Place, TemporaryStay,
+    CalendarDate, Command, CommandName, FindingCode, MemoryView, PersonId, PersonVersion, Place,
+    TemporaryStay,
 };
 
 use super::Verdict;
@@ -83,7 +84,11 @@ impl Recount {
         match (new.provenance.command, new.since) {
             (MergeRecords | PartRecords, _) => is_rewritten = true,
             _ if new.revision.amends.is_some() => {
-                is_rewritten = new.revision.amends.is_some_and(|it| it.date.is_some());
+                // A stay that returns may have been replaced by one that has ended since.
+                let mut codes = new.findings.iter().map(|it| it.code);
+                let has_task = codes.any(|it| it == FindingCode::ReversalToCheck);
+                is_rewritten = new.revision.amends.is_some_and(|it| it.date.is_some())
+                    || has_changed && has_moved && has_task;
             }
             (RegisterHousehold | JoinHousehold | RequestMove | ConfirmMove, Some(since))
                 if has_moved =>

@@ -245,7 +245,7 @@ impl History {
         if self.verdict.step < self.checks_from {
             return;
         }
-        let twin = without(&self.applied, index);
+        let twin = without(&self.applied, index, &self.registry.view);
         let differences =
             Side::of(&self.registry.view).unflagged_differences(&Side::of(&twin.view));
         let is_new = |it: &&(Task, PersonId)| {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::applications::ApplicationView as _;
 use banyan_domain::person::{Reading, read};
+use banyan_domain::residence::moves::MoveView as _;
 use banyan_domain::{
     CalendarDate, CommandName, FIELDS, Link, MemoryView, PersonId, PersonVersion, Residence,
     TaskKind, View as _,
@@ -42,8 +43,41 @@ pub(super) fn origin(view: &MemoryView, event: &PersonVersion) -> u64 {
     earlier.max().unwrap()
 }
 
-/// The registry after the same blocks, except the one at `index` and its amendments.
-pub(super) fn without(applied: &[Applied], index: u64) -> Registry {
+/// A block as an officer would enter it in the twin, which has other move requests and may not have
+/// replaced a PIN.
+fn renumbered(mut block: String, real: &MemoryView, twin: &MemoryView) -> String {
+    let first_index = |view: &MemoryView, person| {
+        let first = view.history(person).next().unwrap();
+        first.provenance.position.index
+    };
+    let replaced = real
+        .versions()
+        .filter(|it| it.provenance.command == CommandName::ReestablishPin);
+    for (person, pin) in replaced.filter_map(|it| Some((it.person, it.pin?))) {
+        if block.contains(pin.as_str()) && twin.person_by_pin(&pin).unwrap().is_none() {
+            let same = twin
+                .versions()
+                .find(|it| first_index(twin, it.person) == first_index(real, person));
+            if let Some(theirs) = same.and_then(|it| twin.history(it.person).last()?.pin) {
+                block = block.replace(pin.as_str(), theirs.as_str());
+            }
+        }
+    }
+    let fields = fields(&block);
+    let given = Given(&fields);
+    let answers = ["ConfirmMove", "RefuseMove", "WithdrawMove"].map(Some);
+    if !answers.contains(&given.get("command")) {
+        return block;
+    }
+    let number = given.get("number").unwrap().parse().unwrap();
+    let meant = real.move_request(number).unwrap().unwrap();
+    let requests = (1..).map_while(|number| twin.move_request(number).unwrap());
+    let earlier = requests.take_while(|it| it.document != meant.document);
+    format!("number: {}; {block}", earlier.count() + 1)
+}
+
+/// The registry after the same blocks as `real`, except the one at `index` and its amendments.
+pub(super) fn without(applied: &[Applied], index: u64, real: &MemoryView) -> Registry {
     let start = applied
         .iter()
         .rposition(|it| it.index <= index && it.before.is_some());
@@ -61,6 +95,7 @@ pub(super) fn without(applied: &[Applied], index: u64) -> Registry {
                 continue;
             }
         }
+        block = renumbered(block, real, &twin.view);
         if let Some(amended) = entry.amends {
             let whose = twin.subject(&Given(&fields(&block)));
             let events = whose.iter().flat_map(|it| standing(&twin.view, *it));

@@ -8,6 +8,7 @@
 mod spread;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use self::spread::{Spread, reseated};
 use super::event::{HouseholdPast, is_part_of, standing};
@@ -19,6 +20,7 @@ use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
 use crate::mistakes::revision::EventEffect;
 use crate::person::rules::findings;
+use crate::residence::moves::MoveView as _;
 use crate::{
     Command, CommandName, EventKind, FIELDS, Finding, FindingCode, Link, PersonData, PersonField,
     PersonId, PersonVersion, VersionNumber, ViewFault,
@@ -42,7 +44,7 @@ struct Since {
     later: usize,
     /// The event made a version of the record.
     is_party: bool,
-    /// A later request to take back another event is open.
+    /// A later request is open, to move or to take back another event.
     has_other_request: bool,
 }
 
@@ -69,9 +71,12 @@ impl Since {
             versions[..later].iter().any(|it| it.version == by)
                 && made.is_none_or(|at| versions[at].version != asked.event)
         });
+        // Where the person lived decided which ward must confirm, but made no version.
+        let open_move = work.view.open_move(person)?;
+        let waits_to_move = open_move.is_some_and(|it| it.requested.time > event.provenance.time);
         Ok(Self {
             later,
-            has_other_request,
+            has_other_request: has_other_request || waits_to_move,
             is_party: made.is_some(),
             versions,
         })
@@ -91,6 +96,22 @@ impl Since {
     fn span(&self) -> impl Iterator<Item = &PersonVersion> {
         let count = self.later + usize::from(self.is_party) + 1;
         self.versions.iter().take(count)
+    }
+
+    /// The later versions, with the values that the event replaced.
+    fn without_event(&self) -> Vec<PersonVersion> {
+        let Some((before, made)) = self.before().zip(self.then()) else {
+            return Vec::new();
+        };
+        let fields = FIELDS.iter().map(|info| info.field);
+        let changed = fields.filter(|field| before.data.value(*field) != made.data.value(*field));
+        let mut later = self.versions[..self.later].to_vec();
+        for field in changed {
+            for version in &mut later {
+                Arc::make_mut(&mut version.data).copy_field(field, &before.data);
+            }
+        }
+        later
     }
 
     /// The later events that still count.
@@ -233,8 +254,10 @@ fn around(
             let versions = Vec::from_iter(since.span().chain(result(person)));
             queue.extend(neighbours(work, &versions)?);
             if person == event.person {
-                // Namesakes are found by every name and ward that the record has had.
-                queue.extend(neighbours(work, &Vec::from_iter(since.versions.iter()))?);
+                // Namesakes are found by every name and ward that the record has or would have had.
+                let unchanged = since.without_event();
+                let versions = since.versions.iter().chain(&unchanged);
+                queue.extend(neighbours(work, &Vec::from_iter(versions))?);
             }
             for home in versions.iter().filter_map(|it| it.household()) {
                 // A household that the reversal founds is not stored yet.

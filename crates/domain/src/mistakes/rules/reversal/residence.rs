@@ -18,8 +18,8 @@ use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, EventKind, HouseholdId, HouseholdVersion, Member, PersonField as Field,
-    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule, Text,
-    VersionNumber,
+    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule,
+    TemporaryStay, Text, VersionNumber,
 };
 
 fn refused(rule: Rule) -> Stop {
@@ -73,11 +73,14 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event, is_strict: bool) -> Resu
         if party.next.data.current_residence == party.next.data.permanent_residence {
             party.restore(Item::Field(Field::CurrentResidence));
         }
-        for field in [
-            Field::CurrentResidence,
-            Field::TemporaryResidence,
-            Field::TemporaryAbsence,
-        ] {
+        let (now, made) = (&party.next.data, &party.made.data);
+        if work.has(Feature::StayTerms) && now.temporary_residence != made.temporary_residence {
+            let stay = TemporaryStay::without_change(now, &party.before.data, made, work.today());
+            Arc::make_mut(&mut party.next.data).temporary_residence = stay;
+        } else {
+            party.restore_unchanged(Item::Field(Field::TemporaryResidence));
+        }
+        for field in [Field::CurrentResidence, Field::TemporaryAbsence] {
             party.restore_unchanged(Item::Field(field));
         }
         party.restore(Item::Field(Field::PermanentResidence));
