@@ -11,8 +11,8 @@ use banyan_chaos_tests::sim::{
 
 /// Seeds that once exposed a defect in the registry or in the simulator. A seed fixes the plan of
 /// its run; the exact schedule also depends on the code under test.
-const REGRESSION_SEEDS: [u64; 21] = [
-    61, 74, 159, 170, 272, 306, 2_172, 121_131, 121_154, 200_286, 212_345, 212_716, 219_813,
+const REGRESSION_SEEDS: [u64; 22] = [
+    61, 74, 159, 170, 202, 272, 306, 2_172, 121_131, 121_154, 200_286, 212_345, 212_716, 219_813,
     220_399, 241_034, 243_423, 251_892, 1_000_454, 2_001_570, 2_001_844, 2_001_902,
 ];
 

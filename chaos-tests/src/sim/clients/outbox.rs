@@ -73,7 +73,13 @@ impl Offices {
     pub async fn drained(&mut self, within: Duration) {
         for (office, task) in &mut self.0 {
             if Simulated::timeout(within, task).await.is_err() {
-                let what = format!("the outbox of {} did not drain", office.site);
+                let what = format!(
+                    "the outbox of {} did not drain: pending {:?}, {}, on node {:?}",
+                    office.site,
+                    office.open().map(|it| it.summary().has_pending()).ok(),
+                    office.describe_files(),
+                    office.node().map(|it| it.id()),
+                );
                 let observer = office.nation.observer();
                 observer.violated(Invariant::Convergence, what);
             }

@@ -79,6 +79,14 @@ impl Office {
         now() < self.until || !files.undelivered.is_empty() || is_held()
     }
 
+    /// What is still on its way, for a report.
+    pub(super) fn describe_files(&self) -> String {
+        let files = lock(&self.files);
+        let held = files.voter().and_then(|it| it.held_for(ORIGIN, usize::MAX));
+        let (pages, held) = (files.undelivered.len(), held.map_or(0, |it| it.len()));
+        format!("{pages} pages to import, {held} items at the voter")
+    }
+
     /// The operator of a new disk imports every file again.
     pub(super) fn maybe_lose_disk(&self, client: &mut Client) {
         if now() < self.until && client.rng.random_bool(0.1) {
@@ -97,12 +105,14 @@ impl Office {
                 .random_range(1..if is_open { 4_000 } else { 100 });
             Simulated::sleep(Duration::from_millis(pause_ms)).await;
             let page = match &*lock(&self.files) {
-                files if is_open && !files.pages.is_empty() => {
+                files if now() < self.until && !files.pages.is_empty() => {
                     Some(courier.rng.random_range(0..files.pages.len()))
                 }
                 files => files.undelivered.first().copied(),
             };
             if let Some(page) = page {
+                // The office must not stop while an import may still bring it items.
+                lock(&self.files).undelivered.insert(page);
                 self.report(self.import(&mut courier, page).await);
             }
         }
