@@ -463,6 +463,14 @@ fn random_histories_with_applications_break_no_law() {
 }
 
 #[test]
+fn rare_histories_of_tenants_break_no_law() {
+    for seed in [220, 334, 483, 556, 633, 1093, 1526] {
+        let broken = History::random(Rules::Tenants, seed).verdict.broken;
+        assert!(broken.is_empty(), "seed {seed}: {broken:?}");
+    }
+}
+
+#[test]
 fn rare_histories_with_applications_break_no_law() {
     for seed in [
         59, 123, 166, 254, 269, 451, 469, 629, 765, 777, 868, 991, 1215, 1309, 1603, 1872, 1995,

@@ -40,7 +40,8 @@ pub(crate) fn is_taken_by(
         return false;
     };
     // One that was over when this record got it tells nothing of the order in which the others were entered.
-    let by_day = parted.recorded == ended.recorded;
+    // Nor does an adoption's end, which an annulled death derives again.
+    let by_day = parted.recorded == ended.recorded || ended.how == LinkEnding::Adoption;
     person.links.iter().any(|link| {
         let later = (by_day || link.recorded > ended.recorded)
             && !BirthDate::Full(link.since).certainly_before(ended.date);

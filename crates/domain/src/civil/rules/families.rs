@@ -347,12 +347,22 @@ impl<'a> Family<'a> {
     ) -> Result<CalendarDate, ViewFault> {
         let after = self.after(at);
         let mut day = document_date(after);
-        for number in (1..after.version.get()).rev() {
-            let earlier = self.work.version_at(after.person, VersionNumber(number))?;
+        let version = |number| self.work.version_at(after.person, VersionNumber(number));
+        let mut number = after.version.get() - 1;
+        while number > 0 {
+            let earlier = version(number)?;
             if !same(&earlier.data, &after.data) {
                 break;
             }
-            day = document_date(&earlier);
+            (day, number) = (document_date(&earlier), number - 1);
+            // An event that was taken back is no interruption.
+            if let Some(amends) = earlier.revision.amends.filter(|it| it.date.is_none())
+                && self.work.has(Feature::CheckedReversals)
+                && let before @ 1.. = amends.event.get() - 1
+                && same(&version(before)?.data, &after.data)
+            {
+                number = before;
+            }
         }
         Ok(day)
     }

@@ -203,6 +203,15 @@ pub(crate) fn fill(
     {
         data.copy_field(info.field, &closed.data);
     }
+    // A stay that has not begun does not end the one in force.
+    if work.has(Feature::StayTerms) && choice(command, PersonField::TemporaryResidence).is_none() {
+        let mut stays = [&kept, closed]
+            .into_iter()
+            .flat_map(|it| &it.data.temporary_residence);
+        let chosen = data.temporary_residence.as_ref();
+        let joined = stays.find_map(|stay| chosen?.after_current(stay, work.today()));
+        data.temporary_residence = joined.or(data.temporary_residence);
+    }
     let contact = &closed.data.contact;
     if choice(command, PersonField::Contact).is_none() {
         data.contact.mobile = data.contact.mobile.or_else(|| contact.mobile.clone());

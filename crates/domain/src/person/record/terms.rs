@@ -148,6 +148,16 @@ impl TemporaryStay {
         self.retain(|term| term.from >= first.from || !term.is_over(since))
     }
 
+    /// These terms, after the one of `other` that is in force today, if none of them has begun.
+    pub(crate) fn after_current(&self, other: &Self, today: CalendarDate) -> Option<Self> {
+        let current = other.on(today)?.alone();
+        let are_coming = self.terms().all(|term| !term.has_begun(today));
+        let all = self
+            .terms()
+            .try_fold(current, |all, term| all.with_term(term));
+        all.filter(|all| are_coming && all.terms().count() <= STAY_TERMS_MAX)
+    }
+
     /// The terms of `now` without the change from `before` to `made`, although they have changed
     /// since. A removed term returns if it lasts until `today`, on the days that later ones leave.
     pub(crate) fn without_change(
@@ -166,8 +176,11 @@ impl TemporaryStay {
         let mut all = before.and_then(|stay| stay.retain(is_removed));
         for term in now.into_iter().flat_map(Self::terms) {
             // Of a term that the change added, only the days of a later renewal stay.
-            let added = find(made, term).filter(|_| find(before, term).is_none());
-            let kept = added.map_or(Some(term.alone()), |added| term.cut_after(&added));
+            let kept = match (find(before, term), find(made, term)) {
+                (None, Some(added)) => term.cut_after(&added),
+                (Some(old), Some(new)) if new == term.alone() => Some(old),
+                _ => Some(term.alone()),
+            };
             if let Some(kept) = kept {
                 all = all.map_or(Some(kept.clone()), |all| all.with_term(&kept));
             }

@@ -214,8 +214,16 @@ fn replay(
     for (before, after) in versions.iter().zip(versions.iter().skip(1)) {
         let amended = after.revision.amends.and_then(|it| at(versions, it.event));
         let is_parted = |it: &Parted| [it.merged, it.filled.start].contains(&after.version);
-        if standing(amended.unwrap_or(after)) == Standing::Reverted || parted.iter().any(is_parted)
-        {
+        if parted.iter().any(is_parted) {
+            continue;
+        }
+        if standing(amended.unwrap_or(after)) == Standing::Reverted {
+            // A parting may have entered the stay of the skipped event again.
+            stays.retain(|stay: &HeldStay| {
+                let has = |version| terms(version).any(|term| stay.is(term));
+                let is_taken_back = amended.is_some() && has(before) && !has(after);
+                !is_taken_back || stay.provenance.command != PartRecords
+            });
             continue;
         }
         let day = standing(after).date().unwrap_or(after.day_entered());

@@ -122,7 +122,10 @@ impl Counts {
             past.homes.clear();
             if person.death.is_none() {
                 let truth = true_on(&past.versions, today).unwrap();
-                let fields = differing_today(view, &truth.data, person, today);
+                let mut fields = differing_today(view, &truth.data, person, today);
+                // One record does not date a stay that a merge brought. `past` checks both records.
+                let is_merged = person.closed_records().next().is_some();
+                fields.retain(|it| !is_merged || *it != "temporary_residence");
                 verdict.subject(format!("person {}: {fields:?}", person.person));
                 verdict.law(
                     "what is true today is the current record",

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use banyan_domain::cards::{Card, CardId, CardKey, CardView as _};
-use banyan_domain::person::read_for_document;
 use banyan_domain::{
     CalendarDate, DeathKind, FeatureLevel, HouseholdId, HouseholdVersion, Link, MemoryView,
     PersonData, PersonId, PersonVersion, Pin, Place, RelationshipRole, Task, TaskKind,
@@ -163,15 +162,6 @@ pub(crate) fn differing_today(
             .as_ref()
             .and_then(|it| it.on(today))
             .map(TemporaryStay::alone);
-    }
-    // A merge keeps a coming stay, and the register still has the one in force.
-    if record.closed_records().next().is_some()
-        && data.temporary_residence.is_none()
-        && truth.temporary_residence.is_some()
-    {
-        let reading = read_for_document(view, record, today).unwrap();
-        data.temporary_residence
-            .clone_from(&reading.record.data.temporary_residence);
     }
     let start = |data: &PersonData| {
         let stay = data.temporary_residence.as_ref();

@@ -189,6 +189,7 @@ impl<'a> Side<'a> {
                 .iter()
                 .flat_map(|it| self.tasks(it.person));
             let lacks_head = tasks.any(|it| it == TaskKind::HeadMissing);
+            let lacks_head = lacks_head && !record.is_gone();
             facts.extend(lacks_head.then(|| "task HeadMissing".into()));
         }
         facts

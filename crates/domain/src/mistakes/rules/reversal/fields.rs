@@ -57,7 +57,10 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
         for item in items(party) {
             check_later(party, item)?;
             check_users(work, party, item)?;
-            party.restore(item);
+            match item {
+                Item::Field(Field::TemporaryResidence) => stays::restore(work, party),
+                _ => party.restore(item),
+            }
             if matches!(item, Item::Field(Field::PermanentResidence)) {
                 forget_later_lists(party);
             }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::event::{Event, HouseholdPast, Party, standing};
-use super::{Stop, blocked_by};
+use super::{Stop, blocked_by, stays};
 use crate::civil::entered::household_number;
 use crate::engine::gates::Feature;
 use crate::engine::rules::change::Change;
@@ -18,8 +18,8 @@ use crate::values::address::streets_agree;
 use crate::values::limits::HOUSEHOLD_MEMBERS_MAX;
 use crate::{
     CalendarDate, EventKind, HouseholdId, HouseholdVersion, Member, PersonField as Field,
-    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule,
-    TemporaryStay, Text, VersionNumber,
+    PersonVersion, Rejection, RelationToHead, RelationshipRole, Residence, RevertRule, Text,
+    VersionNumber,
 };
 
 fn refused(rule: Rule) -> Stop {
@@ -73,12 +73,9 @@ pub(super) fn revert(work: &Work<'_>, mut event: Event, is_strict: bool) -> Resu
         if party.next.data.current_residence == party.next.data.permanent_residence {
             party.restore(Item::Field(Field::CurrentResidence));
         }
-        let (now, made) = (&party.next.data, &party.made.data);
-        if work.has(Feature::StayTerms) && now.temporary_residence != made.temporary_residence {
-            let stay = TemporaryStay::without_change(now, &party.before.data, made, work.today());
-            Arc::make_mut(&mut party.next.data).temporary_residence = stay;
-        } else {
-            party.restore_unchanged(Item::Field(Field::TemporaryResidence));
+        match work.has(Feature::StayTerms) {
+            true => stays::restore(work, party),
+            false => party.restore_unchanged(Item::Field(Field::TemporaryResidence)),
         }
         for field in [Field::CurrentResidence, Field::TemporaryAbsence] {
             party.restore_unchanged(Item::Field(field));

@@ -1,5 +1,7 @@
 //! Reads back what an event did to the terms of a temporary residence.
 
+use std::sync::Arc;
+
 use super::event::Party;
 use super::fields;
 use super::parting::pin_of;
@@ -15,6 +17,33 @@ pub(super) fn is_joint(work: &Work<'_>, event: &PersonVersion) -> bool {
             event.provenance.command,
             RegisterStay | EndStay | RequestMove | ConfirmMove
         )
+}
+
+/// Restores the terms from before an event, and keeps what has changed in them since.
+pub(super) fn restore(work: &Work<'_>, party: &mut Party) {
+    // A corrected date has entered a stay anew. That of a move has not.
+    let is_move = party.before.official_residence() != party.made.official_residence();
+    let redates = |it: &&PersonVersion| {
+        !is_move
+            && it
+                .revision
+                .amends
+                .iter()
+                .any(|it| it.event == party.made.version)
+    };
+    let made = &party
+        .stored
+        .iter()
+        .find(redates)
+        .unwrap_or(&party.made)
+        .data;
+    let (now, before) = (&party.next.data, &party.before.data);
+    let has_changed = now.temporary_residence != made.temporary_residence;
+    let stay = match has_changed && work.has(Feature::StayTerms) {
+        true => TemporaryStay::without_change(now, before, made, work.today()),
+        false => before.temporary_residence.clone(),
+    };
+    Arc::make_mut(&mut party.next.data).temporary_residence = stay;
 }
 
 /// The term that an event registered, renewed or ended.

@@ -86,6 +86,11 @@ fn changed_with(
         }
         others.extend(past.members);
     }
+    // A parting may hand over other events, or none, and so leave other households.
+    let is_parting = |it: &&PersonVersion| it.provenance.command == CommandName::PartRecords;
+    if let Some(parting) = later.iter().rfind(is_parting) {
+        changed.extend(others.iter().map(|other| (index(parting), *other)));
+    }
     for other in others {
         let theirs = work.history(other)?;
         let recent = theirs.iter().take_while(|it| index(it) >= from);
