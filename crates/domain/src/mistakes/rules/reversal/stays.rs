@@ -21,7 +21,8 @@ pub(super) fn is_joint(work: &Work<'_>, event: &PersonVersion) -> bool {
 
 /// Restores the terms from before an event, and keeps what has changed in them since.
 pub(super) fn restore(work: &Work<'_>, party: &mut Party) {
-    // A corrected date has entered a stay anew. That of a move has not.
+    // Correcting a stay's date recomputes its terms, so use that version as the baseline.
+    // Correcting a move's date does not.
     let is_move = party.before.official_residence() != party.made.official_residence();
     let redates = |it: &&PersonVersion| {
         !is_move
