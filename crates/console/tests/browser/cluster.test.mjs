@@ -20,7 +20,7 @@ test("the cluster page follows a drill without a reload, and lists its report", 
   await inspectBoth(page, "cluster");
 
   await follow(page, "Drills");
-  await shows(page, /no reports yet/);
+  await shows(page, /Site outage\s+No pass yet/);
   const plan = page.locator("tr", { hasText: "Site outage: Hà Nội" });
   assert.match(await plan.innerText(), /2 of 3; 2 needed\s+Continue/);
   const [, ...command] = (await plan.locator("code").innerText()).split(" ");
