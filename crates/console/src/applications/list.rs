@@ -72,8 +72,9 @@ pub(super) async fn show(page: Page) -> Reply {
     if is_first_page {
         queue = queue.total(found.total, found.total >= COUNTED_MAX);
     }
+    let total = is_first_page.then_some(found.total);
     let body = html! {
-        (Box::pin(tabs(&page, list, &unit)).await?)
+        (Box::pin(tabs(&page, list, total, &unit)).await?)
         @if !unit.is_empty() {
             p.notice {
                 (page.tf("queue.only", &[&page.unit_name(&unit)])) " "
@@ -86,7 +87,13 @@ pub(super) async fn show(page: Page) -> Reply {
     Ok(page.render(title, body))
 }
 
-async fn tabs(page: &Page, shown: List, unit: &str) -> Result<Html, ErrorDetail> {
+/// `counted` is the length of the shown list, if that is known.
+async fn tabs(
+    page: &Page,
+    shown: List,
+    counted: Option<u64>,
+    unit: &str,
+) -> Result<Html, ErrorDetail> {
     let mut tabs = Vec::new();
     for (list, name, title) in LISTS {
         let request = v1::ListApplicationsRequest {
@@ -95,8 +102,9 @@ async fn tabs(page: &Page, shown: List, unit: &str) -> Result<Html, ErrorDetail>
             count_only: true,
             ..Default::default()
         };
-        let total = match list {
-            List::Closed => None,
+        let total = match (list, counted) {
+            (List::Closed, _) => None,
+            (_, Some(total)) if list == shown => Some(count(page, total)),
             _ => Some(count(page, read(page, request).await?.total)),
         };
         let path = work::filtered(page, PATH, &[("list", name)]);
