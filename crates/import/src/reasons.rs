@@ -41,7 +41,8 @@ banyan_domain::reason_table! {
     MAP_NOTATION = "must be SOURCE=TARGET";
     MAP_TARGET = "the target must be a column name or -";
     MAP_SOURCE = "--map {*} matches no column";
-    MAP_JSON = "--map does not apply to JSON, nor do supplied values and fonts";
+    MAP_JSON = "--map, --set and fonts do not apply to JSON, and --office and --document only \
+        with --update";
     NAME_END_ALONE = "continues a name, but follows no full name";
     NAME_END_IGNORED = "holds the end of the name before it and cannot be ignored: remove its \
         --map";
@@ -61,7 +62,8 @@ banyan_domain::reason_table! {
     WIDTH = "row has {} fields, the header {}";
     CUT_OFF = "file ends inside this row: it may have been cut off";
     HIDDEN = "is hidden or struck out: delete it, restore it, or use --include-hidden";
-    FORMULA = "the cell holds a formula error or a time of day";
+    FORMULA = "the cell holds a formula error, a formula without a saved result or a time of day";
+    LOST_LETTERS = "has question marks in place of letters: save the original as .xlsx or UTF-8";
     YEAR_AS_DATE = "may be a year in a cell formatted as a date: retype it in a text cell";
     SWAPPED = "the spreadsheet may have swapped day and month, because it left dates with \
         later days as text: retype the date in a text cell";
@@ -111,6 +113,8 @@ banyan_domain::reason_table! {
     HEAD_ELSEWHERE = "must be given, or a household number, because the row marked Chủ hộ above \
         has another address";
     JSON_UNKNOWN = "object has a member that is not a known column";
+    JSON_ARRAY = "the file is a JSON array: write one object on each line, as `jq -c '.[]'` does";
+    JSON_AS_TABLE = "the file holds JSON: name it .jsonl, or give --format jsonl";
     JSON_TWICE = "appears more than once in the object";
     JSON_STRING = "must be a string";
     JSON_END = "JSON ends inside the object, after character {}";

@@ -14,9 +14,13 @@ use columns::Field;
 pub use columns::Mapping;
 
 use super::reader::{HIDDEN, suggests_month_first};
-use super::{Format, OpenFault, RowFault, footer, json, repair, sheets};
+use super::{Format, OpenFault, RowFault, footer, json, repair, sections, sheets};
+use crate::reasons;
 use crate::table::{Options, Table};
 use crate::values::{self, Font};
+
+/// A heading may have its number in a cell of its own.
+const HEADING_CELLS_MAX: usize = 2;
 
 /// What the user says about a list that the file itself does not.
 #[derive(Debug, Clone, Default)]
@@ -55,6 +59,10 @@ pub struct Reader<R> {
     month_first: bool,
     notes: Vec<String>,
     earlier_blank_rows: u64,
+    /// The line of a title or a heading which says that cards below it are not valid.
+    warning: Option<u64>,
+    /// Whether a row of this sheet has had no state.
+    has_stateless_row: bool,
 }
 
 impl<R: BufRead> Reader<R> {
@@ -65,6 +73,7 @@ impl<R: BufRead> Reader<R> {
     pub fn open(input: R, format: Format, settings: &Settings) -> Result<Self, OpenFault> {
         let mut tables = Table::open_all(input, &settings.table, &|| false)?;
         for table in &mut tables {
+            json::check_start(table, format)?;
             table.names_min = columns::REQUIRED.len();
             if table.sheet.is_none() && table.ahead().trim_ascii_start().starts_with(b"<") {
                 let cause =
@@ -105,8 +114,10 @@ impl<R: BufRead> Reader<R> {
             month_first: false,
             notes,
             earlier_blank_rows: 0,
+            warning: None,
+            has_stateless_row: false,
         };
-        reader.detect_date_order()?;
+        reader.start_sheet()?;
         Ok(reader)
     }
 
@@ -128,6 +139,23 @@ impl<R: BufRead> Reader<R> {
     #[must_use]
     pub fn blank_rows(&self) -> u64 {
         self.earlier_blank_rows + self.table.blank_rows
+    }
+
+    /// Reads to the end, to find a footer that refuses the rows above it before any is sent.
+    ///
+    /// # Errors
+    /// Whatever the input reports; `InvalidData` for such a footer.
+    pub fn check_footers(mut self) -> io::Result<()> {
+        while self.advance()? {}
+        Ok(())
+    }
+
+    fn start_sheet(&mut self) -> io::Result<()> {
+        // A sheet without a header stays under the headings of the sheet before it.
+        let inherited = self.warning.filter(|_| self.table.record.line == 0);
+        let title = sections::title_line(&self.table, self.font, row::tells_of_invalidity);
+        (self.warning, self.has_stateless_row) = (title.or(inherited), false);
+        self.detect_date_order()
     }
 
     /// Also judges each column alone, so that birth and expiry dates cannot outvote issue dates.
@@ -153,22 +181,70 @@ impl<R: BufRead> Reader<R> {
     fn advance(&mut self) -> io::Result<bool> {
         loop {
             if self.table.advance()? {
-                if self.format != Format::Csv || !footer::starts(&mut self.table, self.font)? {
+                if self.format != Format::Csv {
                     return Ok(true);
                 }
-                self.notes.extend(
-                    footer::skip(&mut self.table)?
-                        .iter()
-                        .map(ToString::to_string),
-                );
+                if !footer::starts(&mut self.table, self.font)? {
+                    self.observe_row();
+                    return Ok(true);
+                }
+                self.skip_footer()?;
             }
             let Some(next) = self.later_sheets.pop_front() else {
                 return Ok(false);
             };
             self.earlier_blank_rows += self.table.blank_rows;
             self.table = next;
-            self.detect_date_order()?;
+            self.start_sheet()?;
         }
+    }
+
+    /// Notes a heading about invalid cards, or a row without a state.
+    fn observe_row(&mut self) {
+        let cells = sections::filled(self.table.loose_cells());
+        if cells.len() <= HEADING_CELLS_MAX
+            && cells
+                .iter()
+                .any(|(_, cell)| tells_of_invalidity(cell, self.font))
+        {
+            self.warning = Some(self.table.line());
+        } else {
+            let is_state = |(at, _): &(usize, &str)| self.fields.get(*at) == Some(&Field::State);
+            self.has_stateless_row |= !cells.iter().any(is_state);
+        }
+    }
+
+    fn skip_footer(&mut self) -> io::Result<()> {
+        let font = self.font;
+        let footer = footer::skip(&mut self.table, |cell| tells_of_invalidity(cell, font))?;
+        if let Some(line) = footer
+            .marked
+            .filter(|_| self.has_stateless_row && !self.settings.remove)
+        {
+            let cause = format!(
+                "line {line} of the footer says that cards are not valid: give each row a state, \
+                 or delete that line"
+            );
+            return Err(io::Error::new(io::ErrorKind::InvalidData, cause));
+        }
+        let remarks = footer.departures.iter();
+        let remarks = remarks.map(|line| reasons::NOTE_FOOTER_REMARK.with(&[line]));
+        let notes = [footer.note].into_iter().chain(remarks);
+        self.notes.extend(notes.map(|note| note.to_string()));
+        Ok(())
+    }
+
+    /// Why a row without a state cannot be taken for an active card.
+    fn doubt(&self) -> Option<String> {
+        let commented = self.table.commented_column().map(|at| {
+            format!(
+                "is required, because a comment in column {} may affect the card's validity",
+                at + 1
+            )
+        });
+        commented.or(self.warning.map(|line| {
+            format!("is required, because line {line} or the sheet's name tells of cards that are not valid")
+        }))
     }
 
     /// The cells of the record as they are displayed.
@@ -227,12 +303,19 @@ impl<R: BufRead> Reader<R> {
             return Err(vec![RowFault::of_row(HIDDEN)]);
         }
         let cells = self.fields.iter().zip(cells);
-        row::command(
-            cells
-                .map(|(field, cell)| (*field, self.text(*field, cell)))
-                .collect(),
-            !self.settings.remove,
-        )
+        let cells = cells.map(|(field, cell)| (*field, self.text(*field, cell)));
+        let command = row::command(cells.collect(), !self.settings.remove)?;
+        let is_stateless = command
+            .existing
+            .as_ref()
+            .is_some_and(|card| card.state == 0);
+        match self
+            .doubt()
+            .filter(|_| is_stateless && !self.settings.remove)
+        {
+            Some(cause) => Err(vec![RowFault::named(Field::State.name(), cause)]),
+            None => Ok(command),
+        }
     }
 
     fn row(&self) -> Row {
@@ -251,6 +334,11 @@ impl<R: BufRead> Reader<R> {
             content,
         }
     }
+}
+
+fn tells_of_invalidity(cell: &str, font: Option<Font>) -> bool {
+    let converted = font.and_then(|font| font.read(cell, false).ok()?);
+    row::tells_of_invalidity(converted.as_deref().unwrap_or(cell))
 }
 
 impl<R: BufRead> Iterator for Reader<R> {

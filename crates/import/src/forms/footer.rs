@@ -42,31 +42,35 @@ pub(super) fn starts<R: BufRead>(table: &mut Table<R>, font: Option<Font>) -> io
     Ok(false)
 }
 
-/// Skips the footer that the record opens, and returns the notes about it.
-pub(super) fn skip<R: BufRead>(table: &mut Table<R>) -> io::Result<Vec<FaultReason>> {
-    let (note, departures) = read(table)?;
-    let remarks = departures
-        .iter()
-        .map(|line| reasons::NOTE_FOOTER_REMARK.with(&[line]));
-    Ok([note].into_iter().chain(remarks).collect())
+/// A footer that has been skipped.
+pub(super) struct Footer {
+    /// Counts its rows.
+    pub(super) note: FaultReason,
+    /// The lines that tell of a death or a departure.
+    pub(super) departures: Vec<u64>,
+    /// The first line with a cell for which the reader's own test holds.
+    pub(super) marked: Option<u64>,
 }
 
-/// [`skip`] for a list that registers persons. A footer that tells of a death or a departure
+/// Skips the footer of a list that registers persons. One that tells of a death or a departure
 /// refuses the file, because it does not say which row is meant.
 pub(super) fn skip_or_refuse<R: BufRead>(table: &mut Table<R>) -> io::Result<FaultReason> {
-    let (note, departures) = read(table)?;
-    match departures.first() {
+    let footer = skip(table, |_| false)?;
+    match footer.departures.first() {
         Some(line) => Err(io::Error::new(
             io::ErrorKind::InvalidData,
             reasons::FOOTER_REMARK.with(&[line]),
         )),
-        None => Ok(note),
+        None => Ok(footer.note),
     }
 }
 
-/// Returns the note that counts the footer's rows, and the lines that tell of a departure.
-fn read<R: BufRead>(table: &mut Table<R>) -> io::Result<(FaultReason, Vec<u64>)> {
-    let (line, mut count, mut departures) = (table.line(), 0, Vec::new());
+/// Skips the footer that the record opens.
+pub(super) fn skip<R: BufRead>(
+    table: &mut Table<R>,
+    marks: impl Fn(&str) -> bool,
+) -> io::Result<Footer> {
+    let (line, mut count, mut departures, mut marked) = (table.line(), 0, Vec::new(), None);
     loop {
         count += 1;
         if table
@@ -75,8 +79,15 @@ fn read<R: BufRead>(table: &mut Table<R>) -> io::Result<(FaultReason, Vec<u64>)>
         {
             departures.push(table.line());
         }
+        if table.loose_cells().any(&marks) {
+            marked.get_or_insert(table.line());
+        }
         if !table.advance()? {
-            return Ok((reasons::NOTE_FOOTER.with(&[&line, &count]), departures));
+            return Ok(Footer {
+                note: reasons::NOTE_FOOTER.with(&[&line, &count]),
+                departures,
+                marked,
+            });
         }
     }
 }

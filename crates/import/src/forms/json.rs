@@ -1,14 +1,27 @@
 //! One line of JSON Lines as a form.
 
+use std::io::BufRead;
+
 use crate::reasons;
 use banyan_io::expansion;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 
-use super::{COLUMNS, Column, Form, RowFault};
+use super::{COLUMNS, Column, Form, Format, OpenFault, RowFault};
+use crate::table::Table;
 
 /// The members of an object, in order and with repetitions.
 struct Parsed(Vec<(String, Member)>);
+
+/// Refuses JSON of which no row could be read in this format.
+pub(super) fn check_start<R: BufRead>(table: &Table<R>, format: Format) -> Result<(), OpenFault> {
+    let mut signs = table.ahead().iter().filter(|it| it.is_ascii_graphic());
+    match (signs.next(), signs.next(), format) {
+        (Some(b'['), Some(b'{'), _) => Err(OpenFault::Malformed(reasons::JSON_ARRAY)),
+        (Some(b'{'), Some(b'"'), Format::Csv) => Err(OpenFault::Malformed(reasons::JSON_AS_TABLE)),
+        _ => Ok(()),
+    }
+}
 
 /// Reads one object. A syntax error is one fault of the row; otherwise every member's fault is gathered.
 pub(super) fn form_of(line: &str) -> Result<Form, Vec<RowFault>> {

@@ -215,6 +215,11 @@ impl Target {
         {
             return Some(Self::Ignored);
         }
+        Self::of_usual_name(name)
+    }
+
+    /// Looks a name up among the template's and those of offices' own lists.
+    fn of_usual_name(name: &str) -> Option<Self> {
         Column::of_name(name).map(Self::Column).or_else(|| {
             let mut named = NAMES.get(&letters(name).collect::<String>())?.iter();
             let found = named.find(|(_, known)| same_words(name, known));
@@ -291,8 +296,7 @@ mod tests {
         for (key, heading) in HEADINGS {
             let target = Target::of_name(key).expect(key);
             assert_eq!(Target::of_name(heading), Some(target), "{key}");
-            // Capitals bypass the export's table.
-            let usual = Target::of_name(&heading.to_ascii_uppercase());
+            let usual = Target::of_usual_name(heading);
             assert!(usual.is_none_or(|it| it == target), "{key}");
             assert!(usual.is_none() || !key.ends_with("_detail"), "{key}");
         }

@@ -191,6 +191,9 @@ impl<R: BufRead> Reader<R> {
     ) -> Result<Self, OpenFault> {
         let options = &settings.table;
         let tables = Table::open_all(input, options, stop)?;
+        tables
+            .iter()
+            .try_for_each(|table| json::check_start(table, format))?;
         let font = options.encoding.as_deref().and_then(Font::of_label);
         let is_name = |name: &str| header::target_of(name, &settings.map).is_some();
         let mut sheets = match format {
@@ -597,6 +600,7 @@ impl<R: BufRead> Reader<R> {
         let (form, mut faults) = self.read()?;
         let form_number = form.get(Column::FormNumber).to_owned();
         self.last_form = self.is_update.then(|| form.clone());
+        faults.extend(repair::lost_letters(&form));
         if self.month_first {
             faults.extend(repair::check_date_order(&form).err().unwrap_or_default());
         }

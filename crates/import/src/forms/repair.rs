@@ -1,5 +1,7 @@
 //! The second reading of a form that is invalid as written: spaces, names for codes, lost zeros.
 
+use std::sync::LazyLock;
+
 use banyan_domain::values::FaultReason;
 use banyan_wire::{text, v1};
 
@@ -40,6 +42,27 @@ pub(super) fn command_of(mut form: Form) -> Result<v1::Command, Vec<RowFault>> {
     others.retain(|other| !unresolved.contains(&other.column.as_str()));
     faults.extend(others);
     Err(faults)
+}
+
+/// Finds the addresses in which a conversion to a code page has replaced letters. In other
+/// columns, such text is invalid anyway.
+pub(super) fn lost_letters(form: &Form) -> impl Iterator<Item = RowFault> {
+    static ADDRESSES: LazyLock<Vec<Column>> = LazyLock::new(|| {
+        let columns = COLUMNS.iter().copied();
+        columns
+            .filter(|it| it.name().ends_with("_detail"))
+            .collect()
+    });
+    let is_damaged = |text: &str| {
+        text.match_indices('?').any(|(at, _)| {
+            text[..at].ends_with(char::is_alphabetic)
+                || text[at + 1..].starts_with(char::is_alphabetic)
+        })
+    };
+    let damaged = ADDRESSES
+        .iter()
+        .filter(move |it| is_damaged(form.get(**it)));
+    damaged.map(|column| RowFault::of(*column, reasons::LOST_LETTERS))
 }
 
 /// How the names in the place that starts with this column are resolved.

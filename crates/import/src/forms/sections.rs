@@ -11,7 +11,7 @@ use super::names::Target;
 use super::placeholder::{simplified, tells_of_departure};
 use crate::reasons;
 use crate::table::{HEADER_NAMES_MIN, Table};
-use crate::values::{self, SEXES, YEARS, hamlet, same_words};
+use crate::values::{self, Font, SEXES, YEARS, hamlet, same_words};
 
 /// A row that is not a person.
 pub(super) enum Divider {
@@ -88,9 +88,19 @@ pub(super) fn title_hamlet<R>(table: &Table<R>, layout: &Layout) -> Option<Strin
 
 /// The line of a title that tells of a departure, or the first line if the sheet's name does.
 pub(super) fn title_departure<R>(table: &Table<R>, layout: &Layout) -> Option<u64> {
+    title_line(table, layout.font, tells_of_departure)
+}
+
+/// The line of a title that passes a test, or the first line if the sheet's name does.
+pub(super) fn title_line<R>(
+    table: &Table<R>,
+    font: Option<Font>,
+    test: fn(&str) -> bool,
+) -> Option<u64> {
     let tells = |text: &String| {
+        let converted = font.and_then(|font| font.read(text, false).ok()?);
         // "Không tính người đã chết" says who is not listed.
-        let text = simplified(&layout.unicode(text));
+        let text = simplified(converted.as_ref().unwrap_or(text));
         let exclusions = [
             "không tính",
             "không kể",
@@ -99,7 +109,7 @@ pub(super) fn title_departure<R>(table: &Table<R>, layout: &Layout) -> Option<u6
             "trừ ",
         ];
         let end = exclusions.iter().filter_map(|it| text.find(it)).min();
-        tells_of_departure(&text[..end.unwrap_or(text.len())])
+        test(&text[..end.unwrap_or(text.len())])
     };
     let mut titles = table.titles.iter().zip(&table.title_lines);
     let title = titles.find(|it| it.0.iter().any(tells)).map(|it| *it.1);

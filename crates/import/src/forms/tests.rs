@@ -269,3 +269,14 @@ fn an_exported_member_needs_no_head() {
     assert!(with(columns, "802,spouse,,2_1799185726177").is_ok());
     assert!(with(columns, "802,spouse,,").is_err());
 }
+
+#[test]
+fn an_address_that_lost_its_letters_is_refused() {
+    let address = |text: &str| with("permanent_ward,permanent_detail", &format!("00004,{text}"));
+    for damaged in ["S? 5", "5 ??i Can"] {
+        let faults = address(damaged).unwrap_err();
+        assert_eq!(faults[0].column, "permanent_detail");
+        assert_eq!(faults[0].reason, crate::reasons::LOST_LETTERS);
+    }
+    address("Thôn 3 (?)").unwrap();
+}

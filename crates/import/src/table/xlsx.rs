@@ -2,10 +2,11 @@
 
 use std::io::Cursor;
 
-use calamine::Xlsx;
+use calamine::{DataRef, Xlsx};
+use quick_xml::events::Event;
 
 use super::package::{self, Archive, attribute, elements};
-use super::sheet::{Grid, Position};
+use super::sheet::{Grid, NO_VALUE, Position};
 use super::workbook::ReadError;
 
 pub(super) type Book<'a> = Xlsx<Cursor<&'a [u8]>>;
@@ -42,16 +43,52 @@ pub(super) fn read(
     let mut archive = package::open(file)?;
     let (part, mut number) = (part_of(&mut archive, name)?, 0_u32);
     mark_comments(&mut archive, &part, grid)?;
-    elements(&mut archive, &part, "row", |row| {
-        number = attribute(row, "r")
-            .parse()
-            .unwrap_or(number.saturating_add(1));
-        if matches!(attribute(row, "hidden").as_str(), "1" | "true")
-            || attribute(row, "ht").parse() == Ok(0.0_f64)
-        {
-            grid.hide(number.saturating_sub(1)..number);
+    let mut has_formula = false;
+    package::walk(&mut archive, &part, |event| {
+        let Event::Start(tag) = event else {
+            return Ok(());
+        };
+        match tag.local_name().into_inner() {
+            "f" => has_formula = true,
+            "row" => {
+                number = attribute(&tag, "r")
+                    .parse()
+                    .unwrap_or(number.saturating_add(1));
+                if matches!(attribute(&tag, "hidden").as_str(), "1" | "true")
+                    || attribute(&tag, "ht").parse() == Ok(0.0_f64)
+                {
+                    grid.hide(number.saturating_sub(1)..number);
+                }
+            }
+            _ => {}
         }
-    })
+        Ok(())
+    })?;
+    if has_formula {
+        drop(reader);
+        mark_uncalculated(book, name, grid)?;
+    }
+    Ok(())
+}
+
+/// Libraries save formulas without their results. Such a cell must not be read as empty.
+fn mark_uncalculated(
+    book: &mut Book<'_>,
+    name: &str,
+    grid: &mut Grid<'_>,
+) -> Result<(), ReadError> {
+    let mut reader = book
+        .worksheet_cells_reader(name)
+        .or(Err(ReadError::Damaged))?;
+    while let Some(cell) = reader
+        .next_cell_with_formula_metadata()
+        .or(Err(ReadError::Damaged))?
+    {
+        if cell.formula.is_some() && cell.value == DataRef::Empty {
+            grid.text(cell.pos, NO_VALUE.to_owned())?;
+        }
+    }
+    Ok(())
 }
 
 fn mark_comments(

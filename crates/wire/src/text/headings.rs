@@ -1,6 +1,8 @@
 //! The Vietnamese headings of an exported resident list. An export writes them for clerks, and an
 //! import reads each exactly as it reads the key.
 
+use unicode_normalization::UnicodeNormalization as _;
+
 /// Each column's key and heading. Where an import already knows a name, the heading is that name.
 /// A street's heading is not one of those, because lists put whole addresses under them.
 #[rustfmt::skip]
@@ -62,9 +64,23 @@ pub fn heading_of(key: &str) -> &str {
     found.map_or(key, |(_, heading)| heading)
 }
 
-/// The key of a heading. Any other name is returned unchanged.
+/// The key of a heading, in any case or normal form. Any other name is returned unchanged.
 #[must_use]
 pub fn key_of(name: &str) -> &str {
-    let found = HEADINGS.iter().find(|(_, heading)| *heading == name);
+    fn folded(text: &str) -> impl Iterator<Item = char> {
+        text.nfc().flat_map(char::to_lowercase)
+    }
+    let mut headings = HEADINGS.iter();
+    let found = headings.find(|(_, heading)| folded(heading).eq(folded(name)));
     found.map_or(name, |(key, _)| key)
+}
+
+#[test]
+fn a_heading_is_known_in_capitals_and_decomposed() {
+    for (key, heading) in HEADINGS {
+        assert_eq!(
+            key_of(&String::from_iter(heading.to_uppercase().nfd())),
+            key
+        );
+    }
 }

@@ -231,6 +231,9 @@ impl Shape {
 
 pub(crate) async fn run(global: &Global, import: &Import) -> Result<Exit, Failure> {
     let mut reader = import.open()?;
+    if !from_pipe(&import.file) && import.file.is_file() {
+        import.open()?.check_footers().map_err(unreadable)?;
+    }
     let columns = reader.columns().map(|(name, read_as)| ColumnReading {
         name: name.to_owned(),
         read_as: read_as.to_owned(),

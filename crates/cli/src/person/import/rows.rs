@@ -62,7 +62,12 @@ impl Source {
         let format = format
             .or_else(|| Format::of_path(&import.file))
             .unwrap_or(Format::Csv);
-        let reader = Reader::open(input, format, settings, &|| false);
+        // In an update, these flags describe the corrections. JSON has no cells for them to fill.
+        let mut settings = settings.clone();
+        if format == Format::JsonLines && import.update {
+            settings.supplied.clone_from(&import.set);
+        }
+        let reader = Reader::open(input, format, &settings, &|| false);
         reader.map(|it| Self::Table(Box::new(it))).map_err(|error| {
             let failure = Failure::because(Exit::Usage, &error);
             match error {

@@ -8,7 +8,7 @@ use banyan_wire::v1::{self, CardState};
 use super::columns::{Field, REQUIRED};
 use crate::forms::placeholder::is_placeholder;
 use crate::forms::{Column, RowFault};
-use crate::values::{self, is_one_of};
+use crate::values::{self, hamlet, is_one_of, same_words};
 
 #[rustfmt::skip]
 const STATES: [(CardState, &str); 5] = [
@@ -21,6 +21,19 @@ const STATES: [(CardState, &str); 5] = [
 ];
 const EXPIRED: &str = "expired|hết hạn|đã hết hạn";
 const NEVER: &str = "never|no expiry|không thời hạn|vô thời hạn|31/12/9999|9999-12-31";
+
+/// Whether a title, a heading or a footer names a state in which a card is not valid.
+pub(super) fn tells_of_invalidity(text: &str) -> bool {
+    let words = hamlet::words(text);
+    let states = STATES
+        .iter()
+        .filter(|(state, _)| *state != CardState::Active);
+    let lists = states.map(|(_, names)| *names).chain([EXPIRED]);
+    lists.flat_map(|names| names.split('|')).any(|name| {
+        let mut phrases = words.windows(name.split(' ').count());
+        phrases.any(|phrase| same_words(&phrase.join(" "), name))
+    })
+}
 
 /// The cells come with their columns, as text or as the reason why they have none.
 pub(super) fn command(

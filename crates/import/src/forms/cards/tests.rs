@@ -211,3 +211,112 @@ fn a_damaged_row_never_affects_the_next() {
         }
     }
 }
+
+#[test]
+fn a_card_is_not_active_by_default_where_the_list_says_otherwise() {
+    let header = "pin,issued,born,state";
+    let rows = "#,15/4/2021,17/5/1990,\n#,15/4/2021,17/5/1990,active";
+    for warning in [
+        "THẺ ĐÃ THU HỒI",
+        "DS_the_bi_mat",
+        "II,Thẻ hết hạn",
+        "Lost cards",
+    ] {
+        for list in [
+            format!("{warning}\n{header}\n{rows}"),
+            format!("{header}\n{warning}\n{rows}"),
+        ] {
+            let read = csv(&list);
+            let [.., stateless, active] = &read[..] else {
+                panic!("{read:?}");
+            };
+            assert!(stateless.starts_with("state: is required"), "{list}");
+            assert_eq!(active, "2021-04-15 active");
+        }
+        let check = |rows: &str| {
+            let list = format!("{header}\n{rows}\nGhi chú: {warning}").replace('#', PIN);
+            let reader = Reader::open(list.as_bytes(), Format::Csv, &Settings::default());
+            reader.unwrap().check_footers()
+        };
+        assert!(check(rows).unwrap_err().to_string().starts_with("line 4"));
+        check(rows.lines().last().unwrap()).unwrap();
+    }
+    for title in [
+        "THẺ ĐÃ CẤP",
+        "Tài liệu mật",
+        "Thẻ CCCD (không kể thẻ bị mất)",
+    ] {
+        assert_eq!(csv(&format!("{title}\n{header}\n{rows}"))[0], "2021-04-15");
+    }
+}
+
+#[test]
+fn a_comment_or_a_sheets_name_asks_for_the_state() {
+    for (name, comment, expected) in [
+        ("Thẻ", None, "2021-04-15"),
+        ("Thẻ bị mất", None, "state: is required"),
+        ("Thẻ", Some("Hỏi lại"), "state: is required"),
+    ] {
+        let mut book = Workbook::new();
+        let sheet = book.add_worksheet().set_name(name).unwrap();
+        let rows = [["pin", "issued", "born"], [PIN, "15/4/2021", "17/5/1990"]];
+        sheet.write_row_matrix(0, 0, rows).unwrap();
+        if let Some(text) = comment {
+            let note = rust_xlsxwriter::Note::new(text);
+            sheet.insert_note(1, 0, &note).unwrap();
+        }
+        let file = book.save_to_buffer().unwrap();
+        let rows = read(&file, Format::Csv, &Settings::default()).unwrap();
+        assert!(rows[0].starts_with(expected), "{name}: {rows:?}");
+    }
+}
+
+#[test]
+fn a_formula_without_a_result_is_not_an_empty_cell() {
+    use std::io::{Cursor, Write as _};
+
+    let mut book = Workbook::new();
+    let sheet = book.add_worksheet();
+    sheet
+        .write_row(0, 0, ["pin", "issued", "born", "state"])
+        .unwrap();
+    sheet
+        .write_row(1, 0, [PIN, "15/4/2021", "17/5/1990"])
+        .unwrap();
+    sheet.write_formula(1, 3, "=E2").unwrap();
+    let mut saved = zip::ZipArchive::new(Cursor::new(book.save_to_buffer().unwrap())).unwrap();
+    let refused = "state: the cell holds a formula";
+    for (cell, expected) in [
+        ("><f>E2</f>", refused),
+        ("><f>E2</f><v/>", refused),
+        ("><f>E2</f><v></v>", refused),
+        (r#" t="str"><f>E2</f><v></v>"#, "2021-04-15"),
+        (r#" t="str"><f>E2</f><v/>"#, "2021-04-15"),
+        (r#" t="str"><f>E2</f><v>lost</v>"#, "2021-04-15 lost"),
+    ] {
+        let mut file = zip::ZipWriter::new(Cursor::new(Vec::new()));
+        for index in 0..saved.len() {
+            let part = saved.by_index(index).unwrap();
+            let name = String::from_utf8_lossy(part.name_raw()).into_owned();
+            file.start_file(name, zip::write::SimpleFileOptions::default())
+                .unwrap();
+            let text = io::read_to_string(part).unwrap();
+            let text = text.replace("><f>E2</f><v>0</v>", cell);
+            file.write_all(text.as_bytes()).unwrap();
+        }
+        let file = file.finish().unwrap().into_inner();
+        let rows = read(&file, Format::Csv, &Settings::default()).unwrap();
+        assert!(rows[0].starts_with(expected), "{cell}: {rows:?}");
+    }
+}
+
+#[test]
+fn json_in_another_shape_is_refused_once() {
+    for (text, format, cause) in [
+        ("[\n {\"pin\": \"1\"}\n]", Format::JsonLines, "JSON array"),
+        ("\u{feff}{\"pin\": \"1\"}", Format::Csv, "--format jsonl"),
+    ] {
+        let error = read(text.as_bytes(), format, &Settings::default()).unwrap_err();
+        assert!(error.to_string().contains(cause), "{error}");
+    }
+}
