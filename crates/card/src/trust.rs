@@ -63,7 +63,8 @@ impl Trust {
     pub fn new(csca_pem: &[u8], crls: &[PathBuf]) -> Result<Self, TrustError> {
         // Other blocks, such as a key, may follow the certificates. Skipping a damaged one only
         // withholds trust: its signers and its lists are then refused.
-        let cscas: Vec<_> = Pem::iter_from_buffer(csca_pem)
+        let text = String::from_utf8_lossy(csca_pem).replace('\u{feff}', "\n");
+        let cscas: Vec<_> = Pem::iter_from_buffer(text.as_bytes())
             .map_while(Result::ok)
             .filter(|pem| pem.parse_x509().is_ok())
             .collect();

@@ -41,7 +41,7 @@ impl TokenSource {
     /// The source failed, or returned something other than one token.
     pub fn current(&self) -> io::Result<String> {
         let text = (self.0)()?;
-        let token = text.trim();
+        let token = text.trim_start_matches('\u{feff}').trim();
         let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte);
         if token.is_empty() || !token.bytes().all(allowed) {
             return Err(io::Error::other(

@@ -4,10 +4,8 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banyan_io::{expansion, https};
+use banyan_io::{expansion, https, pem};
 use reqwest::{Client, RequestBuilder, StatusCode};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject as _;
 use serde::de::DeserializeOwned;
 
 use crate::TokenError;
@@ -20,6 +18,8 @@ const RESPONSE_BYTES_MAX: usize = 256 << 10;
 pub enum ProviderError {
     #[error("cannot read {0}: {1}")]
     File(PathBuf, String),
+    #[error(transparent)]
+    Authority(#[from] pem::FileError),
     #[error("cannot reach the identity provider: {0}")]
     Unreachable(String),
     #[error("the identity provider responded with {0}")]
@@ -60,18 +60,7 @@ fn unreachable(error: impl Error) -> ProviderError {
 pub fn http_client(ca_file: Option<&Path>, https: bool) -> Result<Client, ProviderError> {
     let mut roots = rustls::RootCertStore::empty();
     if let Some(path) = ca_file {
-        let certificates = CertificateDer::pem_file_iter(path)
-            .map_err(|error| ProviderError::File(path.into(), error.to_string()))?;
-        if roots
-            .add_parsable_certificates(certificates.map_while(Result::ok))
-            .0
-            == 0
-        {
-            return Err(ProviderError::File(
-                path.into(),
-                "it holds no certificate".into(),
-            ));
-        }
+        roots = pem::roots(path)?;
     } else if https {
         roots = https::system_roots();
     }

@@ -101,7 +101,9 @@ pub fn is_digits(text: &str) -> bool {
 /// Removes the spaces from an identifier such as `040 187 000 001`.
 #[must_use]
 pub fn compact(text: &str) -> String {
-    text.split_whitespace().collect()
+    text.trim_start_matches('\u{feff}')
+        .split_whitespace()
+        .collect()
 }
 
 fn country_rows() -> impl Iterator<Item = (&'static str, &'static str)> {

@@ -1,7 +1,8 @@
 //! `banyan birth register`: registers a birth from flags or from a JSON file.
 
 use std::collections::BTreeSet;
-use std::io::{BufRead, Read};
+use std::fs::File;
+use std::io::{self, BufRead, Read};
 use std::path::PathBuf;
 
 use banyan_domain::FieldKind;
@@ -9,7 +10,8 @@ use banyan_wire::cards::given;
 use banyan_wire::person::{Entry, take_birth};
 use banyan_wire::v1;
 use clap::{ArgGroup, Args, Subcommand};
-use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
+use serde::de::{Deserializer as _, MapAccess, Visitor};
+use serde_json::Value;
 
 use crate::outbox::queue::Queue;
 use crate::shell::exit::Exit;
@@ -71,7 +73,7 @@ pub(crate) async fn run(global: &Global, command: Command) -> Result<Exit, Failu
     let Command::Register(register) = command;
     let mut items = match &register.file {
         Some(path) => read_items(path)?,
-        None => register.items.with_numbers_of(std::io::stdin().lock())?,
+        None => register.items.with_numbers_of(io::stdin().lock())?,
     };
     #[expect(
         clippy::disallowed_methods,
@@ -100,99 +102,87 @@ impl Items {
 /// Reads `--file`: an object whose members are the flags with `_` for `-`, except that the list of
 /// `--nationality` is `nationalities`.
 impl<'de> Visitor<'de> for Items {
-    type Value = Self;
+    type Value = Result<Self, Vec<Fault>>;
 
     fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("an object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Self, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Self::Value, A::Error> {
         let entries = FieldFlags::<true>::entries();
         let name = |entry: &Entry| entry.path().replace(".name", "").replace('.', "_");
-        let mut seen = BTreeSet::new();
-        while let Some(key) = members.next_key::<String>()? {
+        let (mut seen, mut faults) = (BTreeSet::new(), Faults::default());
+        while let Some((key, value)) = members.next_entry::<String, Value>()? {
             let entry = entries.iter().find(|entry| name(entry) == key);
+            let is_list = entry.is_some_and(|it| it.field.info().kind == FieldKind::Countries);
+            let text = faults.parsed(&key, text_of(value, is_list)).flatten();
             match (key.as_str(), entry) {
                 _ if !seen.insert(key.replace("document", "certificate")) => {
-                    return Err(A::Error::custom("duplicate field"));
+                    faults.add(&key, "is given twice");
                 }
-                ("office", _) => self.office = members.next_value()?,
-                ("certificate" | "document", _) => self.certificate = members.next_value()?,
-                ("issued", _) => self.issued = members.next_value()?,
-                (_, Some(&entry)) => {
-                    let text = match entry.field.info().kind {
-                        FieldKind::Countries => {
-                            given(members.next_value::<Vec<String>>()?).map(|it| it.join(","))
-                        }
-                        _ => members.next_value()?,
-                    };
-                    self.fields.0.extend(text.map(|text| (entry, text)));
-                }
+                ("office", _) => self.office = text,
+                ("certificate" | "document", _) => self.certificate = text,
+                ("issued", _) => self.issued = text,
+                (_, Some(&entry)) => self.fields.0.extend(text.map(|text| (entry, text))),
                 (_, None) => {
                     let known = Vec::from_iter(entries.iter().map(name)).join(", ");
-                    return Err(A::Error::custom(format!(
+                    let rule = format!(
                         "unknown field `{key}`, expected one of {known}, office, certificate, issued"
-                    )));
+                    );
+                    faults.add(&key, rule);
                 }
             }
         }
-        Ok(self)
+        Ok(if faults.0.is_empty() {
+            Ok(self)
+        } else {
+            Err(faults.0)
+        })
+    }
+}
+
+/// A member's value as its flag would have it.
+fn text_of(value: Value, is_list: bool) -> Result<Option<String>, &'static str> {
+    match value {
+        Value::Null => Ok(None),
+        Value::String(text) => Ok(Some(text)),
+        _ if !is_list => Err("must be a string in quotation marks"),
+        list => serde_json::from_value::<Vec<String>>(list)
+            .map(|texts| given(texts).map(|texts| texts.join(",")))
+            .or(Err("must be a list of strings")),
     }
 }
 
 fn read_items(path: &PathBuf) -> Result<Items, Failure> {
-    let mut text = String::new();
-    let read = if path.as_os_str() == "-" {
-        std::io::stdin()
-            .take(FORM_BYTES_MAX)
-            .read_to_string(&mut text)
+    let text = if path.as_os_str() == "-" {
+        io::read_to_string(io::stdin().take(FORM_BYTES_MAX))
     } else {
-        std::fs::File::open(path)
-            .and_then(|file| file.take(FORM_BYTES_MAX).read_to_string(&mut text))
+        File::open(path).and_then(|file| io::read_to_string(file.take(FORM_BYTES_MAX)))
     };
-    if let Err(error) = read {
-        let exit = if error.kind() == std::io::ErrorKind::NotFound {
-            Exit::NotFound
-        } else {
-            Exit::Usage
+    let text = text.map_err(|error| {
+        let (exit, cause) = match error.kind() {
+            io::ErrorKind::NotFound => (Exit::NotFound, error.to_string()),
+            io::ErrorKind::InvalidData => (Exit::Usage, "save it as UTF-8".to_owned()),
+            _ => (Exit::Usage, error.to_string()),
         };
-        return Err(Failure::new(
-            exit,
-            format!("cannot read {}: {error}", path.display()),
-        ));
-    }
+        Failure::new(exit, format!("cannot read {}: {cause}", path.display()))
+    })?;
     let mut reader = serde_json::Deserializer::from_str(text.trim_start_matches('\u{feff}'));
     let items = reader.deserialize_map(Items::default());
-    items
-        .and_then(|items| reader.end().map(|()| items))
-        .map_err(|error| {
-            // The library may quote a value, which is personal data; the place is enough for syntax.
-            let place = format!(
-                "{} line {} character {}",
-                path.display(),
-                error.line(),
-                error.column()
-            );
-            let message = match error.classify() {
-                serde_json::error::Category::Data if error.to_string().starts_with("duplicate") => {
-                    "a field is given twice".to_owned()
-                }
-                serde_json::error::Category::Data
-                    if error.to_string().starts_with("unknown field") =>
-                {
-                    error.to_string()
-                }
-                serde_json::error::Category::Data => {
-                    "a field has a value of the wrong type".to_owned()
-                }
-                _ => "JSON syntax error".to_owned(),
-            };
-            let fault = Fault {
-                field: place,
-                message,
-            };
-            Failure::invalid("the form cannot be read", vec![fault])
-        })
+    let items = items.and_then(|items| reader.end().map(|()| items));
+    let items = items.unwrap_or_else(|error| {
+        // The library's message may quote a value, which is personal data.
+        let message = match error.is_data() {
+            true => "must be one JSON object",
+            false => "JSON syntax error",
+        };
+        let (line, column) = (error.line(), error.column());
+        Err(vec![Fault {
+            field: format!("{} line {line} character {column}", path.display()),
+            message: message.to_owned(),
+        }])
+    });
+    items.map_err(|faults| Failure::invalid("the form cannot be read", faults))
 }
 
 /// Builds the command. Missing fields are found later, by the check of the whole command.
@@ -224,7 +214,7 @@ fn command_of(items: &Items, faults: &mut Faults) -> v1::Command {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
     use crate::shell::write;
@@ -239,7 +229,16 @@ mod tests {
         });
         let changes = changes.as_object().unwrap().clone();
         form.as_object_mut().unwrap().extend(changes);
-        form.deserialize_map(Items::default()).unwrap()
+        form.deserialize_map(Items::default()).unwrap().unwrap()
+    }
+
+    #[test]
+    fn a_member_of_the_wrong_type_is_named_without_its_value() {
+        let form = json!({"ethnicity": 41, "nationalities": [41], "mother_nationality": null});
+        let faults = form.deserialize_map(Items::default()).unwrap().unwrap_err();
+        let fields = Vec::from_iter(faults.iter().map(|fault| &fault.field));
+        assert_eq!(fields, ["ethnicity", "nationalities"]);
+        assert!(!format!("{faults:?}").contains("41"));
     }
 
     #[test]

@@ -107,9 +107,7 @@ fn pins_from(arguments: &[String], input: impl BufRead) -> Result<Vec<String>, F
 fn lines(input: impl BufRead) -> Result<Vec<String>, Failure> {
     let mut input = input.take(NUMBERS_BYTES_MAX);
     let mut text = String::new();
-    input.read_to_string(&mut text).map_err(|error| {
-        Failure::fault(&anyhow::Error::new(error).context("cannot read standard input"))
-    })?;
+    input.read_to_string(&mut text).map_err(unreadable)?;
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let found: Vec<String> = lines.take(GET_PERSONS_MAX + 1).map(str::to_owned).collect();
     if found.is_empty() {
@@ -119,6 +117,13 @@ fn lines(input: impl BufRead) -> Result<Vec<String>, Failure> {
         ));
     }
     Ok(found)
+}
+
+fn unreadable(error: io::Error) -> Failure {
+    if error.kind() == io::ErrorKind::InvalidData {
+        return Failure::usage("standard input must be UTF-8 text");
+    }
+    Failure::fault(&anyhow::Error::new(error).context("cannot read standard input"))
 }
 
 /// A fault of the numbers given. Never repeats them.
@@ -137,9 +142,7 @@ fn first_line(field: &str, input: impl BufRead) -> Result<String, Failure> {
     let read = input
         .take(NUMBER_LINE_MAX as u64)
         .read_line(&mut line)
-        .map_err(|error| {
-            Failure::fault(&anyhow::Error::new(error).context("cannot read standard input"))
-        })?;
+        .map_err(unreadable)?;
     if read == 0 {
         return Err(wrong_pin(
             field,
@@ -275,7 +278,7 @@ mod tests {
         };
         let two = words(&["040187000001", "040187000002"]);
         assert_eq!(pins_from(&two, &b""[..]).unwrap(), two);
-        let input = &b"040187000001\n\n  040187000002\r\n"[..];
+        let input = "\u{feff}040187000001\n\n  040187000002\r\n".as_bytes();
         assert_eq!(pins_from(&words(&["-"]), input).unwrap(), two);
 
         let wrong = words(&["040187000001", "4", "-"]);

@@ -254,8 +254,12 @@ pub(super) fn home_of(
 }
 
 pub(super) fn pem_of(path: &Path, key: &str, faults: &mut Faults) -> Vec<u8> {
-    match read_bounded(path) {
-        Ok(bytes) if holds_pem(&bytes, key) => bytes,
+    match read_bounded(path).map(|bytes| banyan_io::pem::normalised(&bytes)) {
+        Ok(Ok(text)) if holds_pem(text.as_bytes(), key) => text.into_bytes(),
+        Ok(Err(fault)) => {
+            faults.add(key, format!("{}: {fault}", path.display()));
+            Vec::new()
+        }
         Ok(_) => {
             faults.add(key, format!("{}: {}", path.display(), not_pem(key)));
             Vec::new()

@@ -160,3 +160,14 @@ fn an_unknown_context_is_told_with_those_that_there_are() {
     ));
     assert_eq!(faults_of(parse("").unwrap_err())[0].0, "contexts");
 }
+
+#[test]
+fn joined_files_with_byte_order_marks_lose_no_certificate() {
+    use rustls::pki_types::CertificateDer;
+    use rustls::pki_types::pem::PemObject as _;
+
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, ["\u{feff}".as_bytes(), CERT].concat().repeat(2)).unwrap();
+    let pem = pem_of(file.path(), "ca", &mut Faults::under("me"));
+    assert_eq!(CertificateDer::pem_slice_iter(&pem).flatten().count(), 2);
+}

@@ -100,7 +100,7 @@ fn load_key(path: &Path) -> io::Result<[u8; 32]> {
         ));
     }
     let text = io::read_to_string(file.take(1_024))?;
-    hex::FromHex::from_hex(text.trim())
+    hex::FromHex::from_hex(text.trim_start_matches('\u{feff}').trim())
         .map_err(|_| io::Error::other("must hold 64 hexadecimal digits"))
 }
 
