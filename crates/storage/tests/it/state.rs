@@ -200,7 +200,9 @@ fn compare_persons(view: &ReadView, workload: &Workload, next_person: u64) {
         assert_eq!(found_by_record.as_ref(), by_record);
         if let Some(cmnd) = &newest.data.cmnd {
             let holder = found(model.person_by_cmnd(cmnd).unwrap());
-            assert_eq!(view.get_by_cmnd(cmnd).unwrap(), holder);
+            let kept = holder.as_ref().and_then(PersonVersion::merged_into);
+            let kept = kept.and_then(|kept| model.version(kept).unwrap());
+            assert_eq!(view.get_by_cmnd(cmnd).unwrap(), kept.or(holder));
         }
         let key = NameKey::of(&newest.data.name, newest.data.birth_date);
         let namesakes: Vec<_> = model.by_name(key).collect();
