@@ -239,7 +239,7 @@ impl History {
                     .law(&format!("{names} can be taken back"), false);
             }
         }
-        if self.has_seated_waiting(&before) {
+        if self.has_seated_waiting(&before) || adopts_an_address(&before, &mistakes) {
             return;
         }
         let [old, new] = [&before, &self.town].map(|town| {
@@ -480,6 +480,20 @@ fn rare_histories_with_applications_break_no_law() {
     }
 }
 
+/// Whether a correction gave a household the address on which a member's form had disagreed. That
+/// member then follows the household when a second correction takes the first one back.
+fn adopts_an_address(before: &Town, mistakes: &[&String]) -> bool {
+    let corrections = mistakes.iter().map(|block| fields(block));
+    let corrections = corrections.filter(|fields| fields[0].1 == "CorrectPerson");
+    let mut addresses = corrections
+        .flatten()
+        .filter(|(name, _)| *name == "lives-at");
+    addresses.any(|(_, address)| {
+        let fact = format!(" lives at {address}");
+        facts(before).iter().any(|known| known.ends_with(&fact))
+    })
+}
+
 /// Prints a shrunk history for each law that is broken.
 #[expect(clippy::print_stdout, reason = "shows the shortest failing scripts")]
 fn assert_lawful(count: u64, rules: fn(u64) -> Rules) {
@@ -576,7 +590,7 @@ fn rare_seeds_of_the_long_run_break_no_law() {
     let seeds = [
         458, 9896, 10172, 10222, 11105, 11107, 11969, 12173, 12596, 12821, 822, 1505, 1634, 1997,
         3175, 3281, 3747, 4086, 4806, 4845, 5401, 5605, 5654, 5882, 8642, 8656, 8922, 9336, 9395,
-        9581, 9962, 13388, 13667, 2834, 3134, 8923, 9074, 1_004_788,
+        9581, 9962, 13388, 13667, 2834, 3134, 8923, 9074, 1_004_788, 1064, 1124, 1364, 1497,
     ];
     let verdicts = seeds.map(|seed| (seed, History::random(any_rules(seed), seed).verdict.broken));
     let broken = Vec::from_iter(verdicts.iter().filter(|it| !it.1.is_empty()));

@@ -146,8 +146,9 @@ pub(super) fn reseat(
     if now.living().count() >= HOUSEHOLD_MEMBERS_MAX {
         return Err(refused(Rule::HouseholdSize));
     }
-    if now.members.is_empty() && now.number.is_none() && work.has(Feature::HouseholdNumbers) {
-        // No migration reaches a household that everybody has left.
+    // The migration finds no number for a household once those whose forms gave it have left.
+    let may_have_lost_number = now.members.is_empty() || then.number.is_none();
+    if may_have_lost_number && now.number.is_none() && work.has(Feature::HouseholdNumbers) {
         now.number = household_number(&party.before).and_then(|it| Text::new(it).ok());
     }
     let mut seat = Member {
