@@ -176,6 +176,8 @@ async fn a_restore_repeats_the_end_of_every_consent_and_of_a_legal_basis() {
     json(&desk, import, 0);
     desk.types(&on_paper).ends_with(4);
     shell(&desk, "banyan verify");
+    // A restore is refused while the first backup of the new history is unfinished.
+    archived(&desk).await;
     cluster.stop(WITHIN).await.unwrap();
     drop(cluster);
 
