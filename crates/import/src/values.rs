@@ -24,6 +24,14 @@ pub(crate) use place::{Lookup, split_address};
 pub(crate) const ZEROS_LOST: &str =
     "leading zeros seem lost: format the column as text and retype the value";
 
+/// Whether a conversion to a code page has replaced letters with question marks.
+#[must_use]
+pub fn has_lost_letters(text: &str) -> bool {
+    text.match_indices('?').any(|(at, _)| {
+        text[..at].ends_with(char::is_alphabetic) || text[at + 1..].starts_with(char::is_alphabetic)
+    })
+}
+
 /// Compacts a personal number of `width` digits. It is never padded: a digit missing elsewhere
 /// would turn it into another person's number.
 pub(crate) fn personal_number(text: &str, width: usize) -> Result<String, FaultReason> {

@@ -298,6 +298,8 @@ fn issue_under_outside_csca(f: &mut Fixture) {
     f.issue("card", &person());
     assert!(matches!(f.verify("card"), Err(VerifyError::Untrusted)));
     assert!(matches!(Trust::new(b"", &[]), Err(TrustError::Csca)));
+    let saved_on_windows = ["\u{feff}".as_bytes(), &f.read("csca.pem")].concat();
+    Trust::new(&saved_on_windows, &[]).unwrap();
     f.write(
         "csca.pem",
         [f.read("csca.pem"), f.read("root.pem")].concat(),

@@ -6,6 +6,7 @@ use std::io::{self, BufRead, Read};
 use std::path::PathBuf;
 
 use banyan_domain::FieldKind;
+use banyan_import::values::has_lost_letters;
 use banyan_wire::cards::given;
 use banyan_wire::person::{Entry, take_birth};
 use banyan_wire::v1;
@@ -145,6 +146,9 @@ impl<'de> Visitor<'de> for Items {
 fn text_of(value: Value, is_list: bool) -> Result<Option<String>, &'static str> {
     match value {
         Value::Null => Ok(None),
+        Value::String(text) if has_lost_letters(&text) => {
+            Err("has question marks in place of letters: save the original as UTF-8")
+        }
         Value::String(text) => Ok(Some(text)),
         _ if !is_list => Err("must be a string in quotation marks"),
         list => serde_json::from_value::<Vec<String>>(list)
@@ -239,6 +243,15 @@ mod tests {
         let fields = Vec::from_iter(faults.iter().map(|fault| &fault.field));
         assert_eq!(fields, ["ethnicity", "nationalities"]);
         assert!(!format!("{faults:?}").contains("41"));
+    }
+
+    #[test]
+    fn an_address_that_has_lost_letters_is_refused() {
+        let form =
+            json!({"native_place": "00001:S? 5", "birth_registration_place": "00001:Thôn 3 (?)"});
+        let faults = form.deserialize_map(Items::default()).unwrap().unwrap_err();
+        let fields = Vec::from_iter(faults.iter().map(|fault| &fault.field));
+        assert_eq!(fields, ["native_place"]);
     }
 
     #[test]

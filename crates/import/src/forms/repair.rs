@@ -53,15 +53,9 @@ pub(super) fn lost_letters(form: &Form) -> impl Iterator<Item = RowFault> {
             .filter(|it| it.name().ends_with("_detail"))
             .collect()
     });
-    let is_damaged = |text: &str| {
-        text.match_indices('?').any(|(at, _)| {
-            text[..at].ends_with(char::is_alphabetic)
-                || text[at + 1..].starts_with(char::is_alphabetic)
-        })
-    };
     let damaged = ADDRESSES
         .iter()
-        .filter(move |it| is_damaged(form.get(**it)));
+        .filter(move |it| values::has_lost_letters(form.get(**it)));
     damaged.map(|column| RowFault::of(*column, reasons::LOST_LETTERS))
 }
 

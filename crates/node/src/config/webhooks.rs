@@ -133,7 +133,7 @@ mod tests {
                 "webhooks.allow[0]",
             ),
         ] {
-            fs::write(&file, "a".repeat(digits)).unwrap();
+            fs::write(&file, format!("\u{feff}{}\r\n", "a".repeat(digits))).unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(mode)).unwrap();
             let raw: RawWebhooks = toml::from_str(&format!("key_file = 'key'\n{line}")).unwrap();
             let mut reader = Reader {
