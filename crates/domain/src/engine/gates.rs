@@ -276,6 +276,10 @@ features! {
     DisputeByAnyDuplicate: RELEASE_0_5, Enabled;
     /// A parting gives back only a card that was revoked during its own merge.
     PartingOwnCards: RELEASE_0_5, Enabled;
+    /// A parting returns the members whom the merge moved to another household.
+    PartingReturnsMembers: RELEASE_0_5, Enabled;
+    /// A death that is dated before a remarriage does not take back the earlier marriage.
+    DeathBeforeRemarriage: RELEASE_0_5, Enabled;
 }
 
 impl Feature {

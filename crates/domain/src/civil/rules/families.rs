@@ -22,6 +22,7 @@ mod neighbours;
 mod numbers;
 mod origin;
 mod parents;
+mod parted;
 mod registered;
 mod relations;
 mod relinked;
@@ -339,6 +340,13 @@ impl<'a> Family<'a> {
             || person.version.get() > 1 && self.work.history(person.person)?.iter().any(fits))
     }
 
+    /// The version of a record that the command takes back.
+    fn reverted_in(&self, at: At) -> Option<&PersonVersion> {
+        let amends = self.change.amends.as_ref()?;
+        let is_own = amends.date.is_none() && amends.event.person == self.after(at).person;
+        (is_own && self.work.has(Feature::CheckedReversals)).then_some(&amends.event)
+    }
+
     /// The date of the earliest document since which the record has said what it says now.
     pub(crate) fn stated_on(
         &self,
@@ -349,13 +357,19 @@ impl<'a> Family<'a> {
         let mut day = document_date(after);
         let version = |number| self.work.version_at(after.person, VersionNumber(number));
         let mut number = after.version.get() - 1;
+        // An event that is taken back is no interruption, now or in an earlier version.
+        if let Some(event) = self.reverted_in(at)
+            && let before @ 1.. = event.version.get() - 1
+            && same(&version(before)?.data, &after.data)
+        {
+            number = before;
+        }
         while number > 0 {
             let earlier = version(number)?;
             if !same(&earlier.data, &after.data) {
                 break;
             }
             (day, number) = (document_date(&earlier), number - 1);
-            // An event that was taken back is no interruption.
             if let Some(amends) = earlier.revision.amends.filter(|it| it.date.is_none())
                 && self.work.has(Feature::CheckedReversals)
                 && let before @ 1.. = amends.event.get() - 1

@@ -255,7 +255,10 @@ impl Past<'_> {
             };
             let own_seat = seat(term, person);
             let seat = record.all_records().find_map(|it| seat(term, it));
-            let is_current = |it: &Member| newest.version.living().any(|now| std::ptr::eq(now, it));
+            let is_current = |it: &Member| {
+                (newest.version.last_head() == listed_head || !newest.is_later)
+                    && newest.version.living().any(|now| std::ptr::eq(now, it))
+            };
             let to_head = match (head, seat) {
                 (Some(head), _) if head == person => {
                     own_seat.map_or(RelationToHead::HEAD, |it| it.to_head.clone())

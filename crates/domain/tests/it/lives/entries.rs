@@ -264,7 +264,7 @@ impl Entries {
                     .all_records()
                     .flat_map(|it| links(town.record(it), *tie))
                     .any(|it| {
-                        it.person == head.person
+                        town.kept(it.person).person == head.person
                             && it.ended.iter().any(|end| end.how == LinkEnding::Annulment)
                     });
                 verdict.law(

@@ -118,7 +118,13 @@ impl Papers {
         let other = command.others().next().and_then(|it| before.holder(*it));
         let (bond, other) = match (command, other) {
             (Command::CorrectPerson(it), _) => {
-                return self.note_form(subject.person, &it.data, Some(&subject.data));
+                // A parting gives the correction to the record whose PIN it was entered under.
+                let records = before.records.iter();
+                let named = records.filter(|record| record.pin.as_ref() == it.whose.pin());
+                for person in named.map(|record| record.person).chain([subject.person]) {
+                    self.note_form(person, &it.data, Some(&subject.data));
+                }
+                return;
             }
             (Command::NameForeigner(it), _) => {
                 self.named

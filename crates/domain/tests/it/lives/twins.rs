@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use banyan_domain::applications::ApplicationView as _;
 use banyan_domain::person::{Reading, read};
-use banyan_domain::residence::moves::MoveView as _;
+use banyan_domain::residence::moves::{MoveState, MoveView as _};
 use banyan_domain::{
     CalendarDate, CommandName, FIELDS, Link, MemoryView, PersonId, PersonVersion, Residence,
     TaskKind, View as _,
@@ -76,6 +76,16 @@ fn renumbered(mut block: String, real: &MemoryView, twin: &MemoryView) -> String
     format!("number: {}; {block}", earlier.count() + 1)
 }
 
+/// Whether the move that was requested at `index` never took place. In the twin, it might need no
+/// confirmation, and could then be neither withdrawn nor refused.
+fn was_dropped(real: &MemoryView, index: u64) -> bool {
+    let mut requests = (1..).map_while(|number| real.move_request(number).unwrap());
+    requests.any(|it| {
+        it.document.number.as_str() == index.to_string()
+            && matches!(it.state, MoveState::Refused | MoveState::Withdrawn)
+    })
+}
+
 /// The registry after the same blocks as `real`, except the one at `index` and its amendments.
 pub(super) fn without(applied: &[Applied], index: u64, real: &MemoryView) -> Registry {
     let start = applied
@@ -94,6 +104,9 @@ pub(super) fn without(applied: &[Applied], index: u64, real: &MemoryView) -> Reg
             if block == entry.block {
                 continue;
             }
+        }
+        if block.contains("command: RequestMove") && was_dropped(real, entry.index) {
+            continue;
         }
         block = renumbered(block, real, &twin.view);
         if let Some(amended) = entry.amends {

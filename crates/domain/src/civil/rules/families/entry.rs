@@ -115,6 +115,7 @@ impl Family<'_> {
             Command::RegisterHousehold(it) if it.place.is_none() => self.enter_appointment()?,
             Command::Duplicate(it) if it.step == DuplicateStep::Part => {
                 self.restate_parted()?;
+                self.return_members()?;
                 self.release_parted()?;
             }
             Command::CorrectPerson(_) => return self.enter_correction(asked),

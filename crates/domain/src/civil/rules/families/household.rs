@@ -454,6 +454,9 @@ impl Family<'_> {
                 self.unseat(at)
             };
         };
+        if self.has_joined_by_reverted(at, id)? {
+            return self.unseat(at);
+        }
         let is_head = claims_headship(before) && claims_headship(after);
         let statement = |it: &PersonVersion| {
             let household = it.data.household.as_ref()?;

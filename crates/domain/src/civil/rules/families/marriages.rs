@@ -6,7 +6,7 @@ use super::derive::show;
 use super::members::RELATION;
 use super::{At, Family};
 use crate::civil::entered::LaterSpouse;
-use crate::civil::rules::death_links::{died, lasts};
+use crate::civil::rules::death_links::{died, lasts, linked_since};
 use crate::civil::rules::link_eligibility::is_under;
 use crate::civil::rules::reciprocal_links::{at_once, overlaps};
 use crate::engine::gates::Feature;
@@ -52,14 +52,18 @@ impl Family<'_> {
             let mut end = self.derived_end(at, link)?;
             // Later statements are about later marriages, and do not deny one that they follow.
             let endings = [self.after(at).links[place].ending(), end.map(|it| it.0)];
-            let mut later = self
-                .later_spouses(at, other)
-                .chain(self.later_spouses(other, at));
-            let married_again =
-                decided.contains(&other) && later.any(|it| matches!(it, LaterSpouse::Linked(_)));
+            let married_again = (self.later_spouses(at, other))
+                .chain(self.later_spouses(other, at))
+                .any(|it| matches!(it, LaterSpouse::Linked(_)));
+            // Either a death or a later wedding has a wrong date, or that has just been corrected.
+            let is_misdated = self.work.has(Feature::DeathBeforeRemarriage)
+                && (linked_since(self.after(at))
+                    || linked_since(self.after(other))
+                    || endings == [Some(LinkEnding::Death), Some(LinkEnding::Remarriage)]);
             let is_replaced = endings == [Some(LinkEnding::Remarriage); 2]
-                || married_again && !endings.contains(&None);
-            drop(later);
+                || married_again
+                    && (decided.contains(&other) || is_misdated)
+                    && !endings.contains(&None);
             if !is_supported && !is_replaced || self.has_lost_room(at, link, end) {
                 end = Some(self.unsupported());
             }

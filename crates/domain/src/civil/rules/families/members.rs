@@ -71,7 +71,7 @@ impl Family<'_> {
         Ok(members.find(|it| it.person == person).map(|it| (id, it)))
     }
 
-    fn members(
+    pub(super) fn members(
         &mut self,
         id: HouseholdId,
         fits: fn(&Member) -> bool,
@@ -237,65 +237,6 @@ impl Family<'_> {
             self.after_mut(at).entered_mut().is_list_read = false;
         }
         Ok(())
-    }
-
-    /// Restates the parted record's form if it was rewritten while the kept record held it.
-    pub(crate) fn restate_parted(&mut self) -> Result<(), ViewFault> {
-        let home = self.after(1).household();
-        let kept = self.change.records[0].before.as_ref();
-        if let Some(kept) = kept.filter(|it| it.household() == home)
-            && self.after(0).household() != home
-            && self.after(1).has_residence_from_form()
-            && super::opened(self.work, kept)?.data.household != self.after(1).data.household
-        {
-            self.restate(1)?;
-        }
-        Ok(())
-    }
-
-    /// Releases the members of the kept record's household whose forms name the parted one as head.
-    pub(crate) fn release_parted(&mut self) -> Result<(), ViewFault> {
-        let Some(id) = self
-            .after(0)
-            .household()
-            .filter(|it| Some(*it) != self.after(1).household())
-        else {
-            return Ok(());
-        };
-        for at in self.members(id, |it| it.from_form)? {
-            let member = self.after(at);
-            let named = member.data.household.as_ref().and_then(Household::head);
-            if at > 1
-                && !member.is_closed()
-                && self.referred(named, [0, 1])? == Some(1)
-                && self.head_of(at)? == Some(self.after(0).person)
-                && !self.was_seated_before_merge(at)?
-            {
-                self.release_listed(at, 0)?;
-                self.unseat(at)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether a member had the same household and named the same head before the parted merge.
-    pub(crate) fn was_seated_before_merge(&self, at: At) -> Result<bool, ViewFault> {
-        let index = |it: &PersonVersion| it.provenance.position.index;
-        let parted = self.work.history(self.after(1).person)?;
-        let merged = parted
-            .iter()
-            .take_while(|it| it.is_closed())
-            .last()
-            .map(index);
-        let versions = self.work.history(self.after(at).person)?;
-        let Some(then) = versions.iter().find(|it| Some(index(it)) < merged) else {
-            return Ok(false);
-        };
-        let seat = |it: &PersonVersion| {
-            let named = it.data.household.as_ref().and_then(Household::head);
-            (it.household(), named.cloned())
-        };
-        Ok(seat(&super::opened(self.work, then)?) == seat(self.after(at)))
     }
 
     /// Enters a corrected household. A form cannot undo the appointment of a head.
@@ -555,7 +496,7 @@ impl Family<'_> {
     }
 
     /// Replaces the head, relation and number on a member's form with those that an office named.
-    fn restate(&mut self, at: At) -> Result<(), ViewFault> {
+    pub(super) fn restate(&mut self, at: At) -> Result<(), ViewFault> {
         let Some((id, to_head)) = self.member(at)?.map(|it| (it.0, it.1.entered().clone())) else {
             return Ok(());
         };

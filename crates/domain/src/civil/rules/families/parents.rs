@@ -10,7 +10,7 @@ use crate::engine::gates::Feature;
 use crate::person::rules::plausibility::is_parent_age;
 use crate::{
     CalendarDate, DeathDate, FindingCode, Link, LinkEnding, PersonData, PersonVersion,
-    RelatedPerson, RelationshipRole as Role, Sex, ViewFault,
+    RelatedPerson, RelationshipRole as Role, Sex, VersionNumber, ViewFault,
 };
 
 const SIDES: [(&str, Sex); 2] = [("father", Sex::Male), ("mother", Sex::Female)];
@@ -231,9 +231,12 @@ impl Family<'_> {
             let is_by_adoption = |it: &Link| it.ending() == Some(LinkEnding::Adoption);
             let stays_ended = adopted.is_some() && is_by_adoption(link);
             // The ward's own death or adoption does not undo the takeover.
-            let is_taken = !stays_ended
-                && !lasts(ward, link)
-                && is_taken_by(ward, link, |it| lasts(ward, it) || is_by_adoption(it));
+            let joint = self.joint_guardianships(at, place)?;
+            let takes_over = |it: &Link| {
+                (lasts(ward, it) || is_by_adoption(it)) && !joint.contains(&it.recorded)
+            };
+            let is_taken =
+                !stays_ended && !lasts(ward, link) && is_taken_by(ward, link, takes_over);
             let is_alive = died(self.after(other)).is_none();
             let replaced = link.ended.as_ref().filter(|_| is_taken && is_alive);
             let how = match adoption {
@@ -242,10 +245,29 @@ impl Family<'_> {
             };
             let replaced = replaced.map(|end| (how, end.date));
             let adopted = adopted.map(|day| (LinkEnding::Adoption, day));
-            let end = replaced.or(adopted).or(death);
+            // A guardian who was appointed again keeps only the later link.
+            let again = ward.links[place + 1..]
+                .iter()
+                .find(|it| (it.tie, it.person) == (link.tie, link.person) && it.is_standing());
+            let again = again.filter(|_| !link.holds() && self.work.has(Feature::AdoptionEndsCare));
+            let again = again.map(|it| (LinkEnding::Termination, it.since.max(link.since).into()));
+            let end = replaced.or(adopted).or(death).or(again);
             self.set_end(at, (place, other), end);
         }
         Ok(())
+    }
+
+    /// Returns the versions that appointed another guardian while the link at `place` still held.
+    /// An adoption that is entered later, with an earlier date, hides that order.
+    fn joint_guardianships(&self, at: At, place: usize) -> Result<Vec<VersionNumber>, ViewFault> {
+        let ward = self.after(at);
+        if ward.links[place].ending() != Some(LinkEnding::Adoption) {
+            return Ok(Vec::new());
+        }
+        let versions = self.work.history(ward.person)?;
+        let held = versions.iter();
+        let held = held.filter(|it| it.links.get(place).is_some_and(Link::holds));
+        Ok(held.map(|it| it.version).collect())
     }
 
     pub(crate) fn show_guardian(

@@ -6,7 +6,7 @@ use super::household::{ADDRESS, HEAD};
 use super::{At, Family};
 use crate::engine::gates::Feature;
 use crate::residence::rules::{numbers, permanent};
-use crate::{FindingCode, Household, HouseholdId, RelatedPerson, ViewFault};
+use crate::{FindingCode, Household, HouseholdId, RelatedPerson, VersionNumber, ViewFault};
 
 impl Family<'_> {
     /// Seats a member whom no head's form has placed. An office names everybody whom it registers,
@@ -37,6 +37,25 @@ impl Family<'_> {
         }
         self.flag(at, FindingCode::HouseholdFull, "household");
         Ok(())
+    }
+
+    /// Whether the correction that is being taken back led a form to this registered household.
+    pub(super) fn has_joined_by_reverted(
+        &self,
+        at: At,
+        id: HouseholdId,
+    ) -> Result<bool, ViewFault> {
+        let Some(event) = self.reverted_in(at).filter(|it| it.household() == Some(id)) else {
+            return Ok(false);
+        };
+        let before = VersionNumber(event.version.get() - 1);
+        let household = self.work.household(id)?;
+        Ok(household.members.iter().any(|member| !member.from_form)
+            && self
+                .work
+                .version_at(event.person, before)?
+                .residence
+                .is_none())
     }
 
     /// The households with a form's number and head that existed on the date of its address.

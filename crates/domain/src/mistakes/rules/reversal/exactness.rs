@@ -15,9 +15,11 @@ use super::event::{HouseholdPast, is_part_of, standing};
 use crate::civil::entered::{Words, as_entered};
 use crate::civil::rules::families::{neighbours, opened};
 use crate::engine::gates::Feature;
+use crate::engine::rules::candidates::Search;
 use crate::engine::rules::change::{Change, Staged};
 use crate::engine::rules::reads::History;
 use crate::engine::rules::work::Work;
+use crate::indexes::Term;
 use crate::mistakes::revision::EventEffect;
 use crate::person::rules::findings;
 use crate::residence::moves::MoveView as _;
@@ -73,7 +75,10 @@ impl Since {
         });
         // Where the person lived decided which ward must confirm, but made no version.
         let open_move = work.view.open_move(person)?;
-        let waits_to_move = open_move.is_some_and(|it| it.requested.time > event.provenance.time);
+        // A request that is open cannot have been open during another move.
+        let has_moved = made.is_some() && event.provenance.command == CommandName::ConfirmMove;
+        let waits_to_move =
+            open_move.is_some_and(|it| has_moved || it.requested.time > event.provenance.time);
         Ok(Self {
             later,
             has_other_request: has_other_request || waits_to_move,
@@ -200,7 +205,11 @@ pub(crate) fn check(work: &Work<'_>, change: &mut Change) -> Result<(), ViewFaul
         inexact.extend(has_merged_since(&event, &subject.versions[0]).then_some(event.person));
     } else {
         let touched = records.iter().filter(|(_, since)| since.is_touched());
-        let spread = Spread::of(work, &event, &touched.map(|(person, _)| *person).collect())?;
+        let mut touched = BTreeSet::from_iter(touched.map(|(person, _)| *person));
+        if !touched.is_empty() {
+            touched.extend(later_namesakes(work, &event, &records)?);
+        }
+        let spread = Spread::of(work, &event, &touched)?;
         let is_disturbed = !spread.reached.is_empty();
         inexact.extend(unrestored(&records, change, is_disturbed));
         inexact.extend(unrestored_seats(
@@ -269,6 +278,29 @@ fn around(
         records.insert(person, since);
     }
     Ok(records)
+}
+
+/// Returns the records that were entered after the event, and might have been taken for duplicates
+/// of its persons. Without the event, those might have followed a neighbour or lost their address.
+fn later_namesakes(
+    work: &Work<'_>,
+    event: &PersonVersion,
+    records: &BTreeMap<PersonId, Since>,
+) -> Result<Vec<PersonId>, ViewFault> {
+    let versions = records.values().flat_map(Since::span);
+    let wards = BTreeSet::from_iter(versions.filter_map(|it| it.data.permanent_residence.ward));
+    let mut namesakes = Vec::new();
+    for party in records.values().filter(|since| since.is_party) {
+        let data = &party.versions[0].data;
+        for ward in wards.iter().chain(&data.birth_registration_place.ward) {
+            for person in work.candidates(&Term::of_resident(data, *ward), Search::Namesakes)? {
+                let first = work.version_at(person, VersionNumber(1))?;
+                let is_later = first.provenance.position.index > event.provenance.position.index;
+                namesakes.extend(is_later.then_some(person));
+            }
+        }
+    }
+    Ok(namesakes)
 }
 
 /// Whether the event changed only fields on which no rule decides.

@@ -9,8 +9,8 @@ use crate::civil::rules::families::{At, Family};
 use crate::engine::gates::Feature;
 use crate::residence::number::HouseholdNumber;
 use crate::{
-    Command, DuplicateStep, FindingCode, Household, HouseholdId, PersonData, RelatedPerson,
-    RelationToHead, ViewFault,
+    Command, CommandName, DuplicateStep, FindingCode, Household, HouseholdId, PersonData,
+    RelatedPerson, RelationToHead, ViewFault,
 };
 
 impl Family<'_> {
@@ -27,7 +27,7 @@ impl Family<'_> {
             // The record keeps the household as it last was, unless a correction restates it.
             let mut before = self.change.records[at].before.iter();
             if before.any(|it| it.data.household == data.household) {
-                show!(data.household = self.open[at].shown.household.clone());
+                show!(data.household = self.last_shown_household(at, id)?);
             }
             return self.show_parted(at, data);
         }
@@ -68,6 +68,22 @@ impl Family<'_> {
         self.after_mut(at).entered_mut().household_number = number.filter(|_| household.is_none());
         show!(data.household = household);
         Ok(())
+    }
+
+    /// The household that a record showed last, or before it lost the seat that a reversal returns.
+    fn last_shown_household(
+        &self,
+        at: At,
+        id: HouseholdId,
+    ) -> Result<Option<Household>, ViewFault> {
+        if self.work.has(Feature::CheckedReversals) && self.change.reverts(CommandName::VoidRecord)
+        {
+            let versions = self.work.history(self.after(at).person)?;
+            if let Some(seated) = versions.iter().find(|it| it.household() == Some(id)) {
+                return Ok(seated.data.household.clone());
+            }
+        }
+        Ok(self.open[at].shown.household.clone())
     }
 
     /// The number that a member shows below feature level 5, where no household stores one.

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::event::{HouseholdPast, is_part_of};
 use crate::civil::rules::families::neighbours;
 use crate::engine::rules::work::Work;
+use crate::residence::moves::MoveView as _;
 use crate::{CommandName, HouseholdVersion, PersonId, PersonVersion, VersionNumber, ViewFault};
 
 /// The search ends once it has found this many records beyond those that it started from.
@@ -89,10 +90,16 @@ fn changed_with(
     // A parting may hand over other events, or none, and so leave other households.
     let is_parting = |it: &&PersonVersion| it.provenance.command == CommandName::PartRecords;
     if let Some(parting) = later.iter().rfind(is_parting) {
+        for home in BTreeSet::from_iter(versions.iter().filter_map(|it| it.household())) {
+            others.extend(work.household(home)?.members.iter().map(|it| it.person));
+        }
         changed.extend(others.iter().map(|other| (index(parting), *other)));
     }
+    // From another ward, the move would have taken effect at once, and left waiting forms behind.
+    let waits_to_move = work.view.open_move(person)?.is_some();
     for other in others {
         let theirs = work.history(other)?;
+        changed.extend((waits_to_move && theirs[0].residence.is_none()).then_some((from, other)));
         let recent = theirs.iter().take_while(|it| index(it) >= from);
         // A new form is compared with the record as it is by then.
         let first = recent
