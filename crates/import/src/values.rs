@@ -24,12 +24,14 @@ pub(crate) use place::{Lookup, split_address};
 pub(crate) const ZEROS_LOST: &str =
     "leading zeros seem lost: format the column as text and retype the value";
 
-/// Whether a conversion to a code page has replaced letters with question marks.
+/// Whether a conversion of the encoding has replaced letters with question marks or U+FFFD.
 #[must_use]
 pub fn has_lost_letters(text: &str) -> bool {
-    text.match_indices('?').any(|(at, _)| {
-        text[..at].ends_with(char::is_alphabetic) || text[at + 1..].starts_with(char::is_alphabetic)
-    })
+    text.contains(char::REPLACEMENT_CHARACTER)
+        || text.match_indices('?').any(|(at, _)| {
+            text[..at].ends_with(char::is_alphabetic)
+                || text[at + 1..].starts_with(char::is_alphabetic)
+        })
 }
 
 /// Compacts a personal number of `width` digits. It is never padded: a digit missing elsewhere

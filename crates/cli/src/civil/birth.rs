@@ -146,9 +146,9 @@ impl<'de> Visitor<'de> for Items {
 fn text_of(value: Value, is_list: bool) -> Result<Option<String>, &'static str> {
     match value {
         Value::Null => Ok(None),
-        Value::String(text) if has_lost_letters(&text) => {
-            Err("has question marks in place of letters: save the original as UTF-8")
-        }
+        Value::String(text) if has_lost_letters(&text) => Err(
+            "seems to have question marks for letters: save the original as UTF-8, or remove them",
+        ),
         Value::String(text) => Ok(Some(text)),
         _ if !is_list => Err("must be a string in quotation marks"),
         list => serde_json::from_value::<Vec<String>>(list)

@@ -148,7 +148,12 @@ fn dependent(
         .parse()
         .ok()?;
     let newest = versions.last()?;
-    let whose = match newest.links.iter().rfind(|it| it.person_id == person) {
+    // A report of duplicates makes nobody a relative.
+    let mut links = newest
+        .links
+        .iter()
+        .filter(|it| it.tie() != v1::Tie::MayBeSame);
+    let whose = match links.rfind(|it| it.person_id == person) {
         _ if newest.person_id == person => "this person".to_owned(),
         Some(link)
             if link
@@ -165,6 +170,9 @@ fn dependent(
         None => "another member of the present or former household".to_owned(),
     };
     let mut advice = format!("The later entry is in the history of {whose}.");
+    if newest.person_id != person {
+        advice += " Look it up by their PIN; a record number finds only a person without one.";
+    }
     let mut next = vec!["banyan person history PIN".to_owned()];
     if entry.arguments.get(2).map(String::as_str) == Some(CommandName::MergeRecords.label()) {
         advice += " Part the records, take the event back, and merge them again.";
@@ -234,5 +242,35 @@ fn explain(rejected: &v1::Rejected, event: Option<CommandName>) -> Failure {
     Failure {
         next: vec![next.to_owned()],
         ..failure.with_advice(advice)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dismissed_duplicate_is_not_called_a_relative() {
+        let entry = Cause {
+            arguments: vec!["2".to_owned()],
+            ..Default::default()
+        };
+        let rejected = v1::Rejected {
+            causes: vec![Cause::of("revert", &RevertRule::HasDependent), entry],
+            ..Default::default()
+        };
+        let link = v1::Link {
+            tie: v1::Tie::MayBeSame.into(),
+            person_id: 2,
+            ..Default::default()
+        };
+        let version = v1::PersonVersion {
+            person_id: 1,
+            links: vec![link],
+            ..Default::default()
+        };
+        let failure = format!("{:?}", dependent(&rejected, &[version], false).unwrap());
+        assert!(failure.contains("another member"), "{failure}");
+        assert!(failure.contains("by their PIN"), "{failure}");
     }
 }

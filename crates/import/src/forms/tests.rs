@@ -273,7 +273,7 @@ fn an_exported_member_needs_no_head() {
 #[test]
 fn an_address_that_lost_its_letters_is_refused() {
     let address = |text: &str| with("permanent_ward,permanent_detail", &format!("00004,{text}"));
-    for damaged in ["S? 5", "5 ??i Can"] {
+    for damaged in ["S? 5", "5 ??i Can", "S\u{fffd} 5"] {
         let faults = address(damaged).unwrap_err();
         assert_eq!(faults[0].column, "permanent_detail");
         assert_eq!(faults[0].reason, crate::reasons::LOST_LETTERS);
