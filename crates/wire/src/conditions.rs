@@ -3,7 +3,7 @@
 use crate::v1::{HealthCondition, Severity};
 
 /// Passes every condition to a macro. The columns are the constant, the stable name, what it
-/// blocks, its [`Weight`], its [`Area`], the page that says what to do, and a summary.
+/// blocks, its `Weight`, its [`Area`], the page that says what to do, and a summary.
 #[macro_export]
 macro_rules! health_conditions {
     ($then:ident) => {

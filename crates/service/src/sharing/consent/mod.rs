@@ -1,6 +1,6 @@
 //! Consent, and the authorization code flow through which a citizen gives it.
 //!
-//! A consent is a listing with evidence. [`gate`] decides whether it is live; every read of a person
+//! A consent is a listing with evidence. `gate` decides whether it is live; every read of a person
 //! under a purpose passes it, in `Identity::find` or in the feed's reader.
 
 mod client;
