@@ -464,7 +464,7 @@ fn random_histories_with_applications_break_no_law() {
 
 #[test]
 fn rare_histories_of_tenants_break_no_law() {
-    for seed in [220, 334, 483, 556, 633, 1093, 1526] {
+    for seed in [76, 220, 334, 483, 556, 633, 1093, 1124, 1526] {
         let broken = History::random(Rules::Tenants, seed).verdict.broken;
         assert!(broken.is_empty(), "seed {seed}: {broken:?}");
     }

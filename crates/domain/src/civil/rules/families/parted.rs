@@ -56,9 +56,11 @@ impl Family<'_> {
         if kept == home || !self.work.has(Feature::PartingReturnsMembers) {
             return Ok(());
         }
+        let place = self.change.households.of(self.work, home)?.place.clone();
         for at in self.members(kept, |it| it.from_form)? {
             if at > 1
                 && !self.after(at).is_closed()
+                && self.is_same_commune(&self.after(at).data.permanent_residence, &place)
                 && let Some(then) = self.before_merge(at)?
                 && then.household() == Some(home)
                 && then.has_residence_from_form()

@@ -75,8 +75,10 @@ impl Since {
         });
         // Where the person lived decided which ward must confirm, but made no version.
         let open_move = work.view.open_move(person)?;
-        // A request that is open cannot have been open during another move.
-        let has_moved = made.is_some() && event.provenance.command == CommandName::ConfirmMove;
+        // A request that is open cannot have been open during another move of the same person.
+        let home = |at: usize| versions.get(at).map(PersonVersion::official_residence);
+        let has_moved = event.provenance.command == CommandName::ConfirmMove
+            && made.is_some_and(|at| home(at) != home(at + 1));
         let waits_to_move =
             open_move.is_some_and(|it| has_moved || it.requested.time > event.provenance.time);
         Ok(Self {
