@@ -2,7 +2,7 @@
 
 use crate::{
     CalendarDate, CommandName, DeathDate, ImportId, Link, LinkEnding, PersonVersion, Pin,
-    VersionNumber,
+    RelationshipRole, VersionNumber,
 };
 
 /// The facts that reversals need. They are empty below feature level 4.
@@ -210,9 +210,14 @@ impl PersonVersion {
     /// Returns the place of the link that a ruling ended with this version.
     pub(crate) fn link_ended(&self) -> Option<usize> {
         let ends_now = |it: &Link| it.ended.iter().any(|end| end.recorded == self.version);
+        // Annulling an adoption also ends a guardianship that somebody has taken over since.
+        let only_follows = |it: &Link| {
+            self.provenance.command == CommandName::EndAdoption
+                && matches!(it.tie, RelationshipRole::Guardian | RelationshipRole::Ward)
+        };
         self.links
             .iter()
-            .position(|it| it.is_ruled() && ends_now(it))
+            .position(|it| it.is_ruled() && ends_now(it) && !only_follows(it))
     }
 }
 

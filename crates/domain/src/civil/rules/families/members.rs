@@ -320,10 +320,15 @@ impl Family<'_> {
                 .member(at)?
                 .is_some_and(|it| it.1.to_head == RelationToHead::former_spouse());
             let place = &self.after(at).data.permanent_residence;
-            if self.after(at).is_closed() || at < self.given {
+            if self.after(at).is_closed() {
                 continue;
             }
-            if !is_former && streets_agree(place, old) {
+            if at < self.given {
+                // A reversal has restored this address. The form may have matched only the wrong one.
+                if self.reverted_in(0).is_some() && !self.is_same_commune(place, new) {
+                    self.unseat(at)?;
+                }
+            } else if !is_former && streets_agree(place, old) {
                 // A fuller street address stays if only the units were wrong.
                 let detail = if old.detail == new.detail { place } else { new }
                     .detail

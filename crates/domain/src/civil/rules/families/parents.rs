@@ -231,9 +231,9 @@ impl Family<'_> {
             let is_by_adoption = |it: &Link| it.ending() == Some(LinkEnding::Adoption);
             let stays_ended = adopted.is_some() && is_by_adoption(link);
             // The ward's own death or adoption does not undo the takeover.
-            let joint = self.joint_guardianships(at, place)?;
+            let last_held = self.last_held(at, place)?;
             let takes_over = |it: &Link| {
-                (lasts(ward, it) || is_by_adoption(it)) && !joint.contains(&it.recorded)
+                (lasts(ward, it) || is_by_adoption(it)) && Some(it.recorded) > last_held
             };
             let is_taken =
                 !stays_ended && !lasts(ward, link) && is_taken_by(ward, link, takes_over);
@@ -257,17 +257,17 @@ impl Family<'_> {
         Ok(())
     }
 
-    /// Returns the versions that appointed another guardian while the link at `place` still held.
-    /// An adoption that is entered later, with an earlier date, hides that order.
-    fn joint_guardianships(&self, at: At, place: usize) -> Result<Vec<VersionNumber>, ViewFault> {
+    /// Returns the last version in which a guardianship held, if an adoption has ended it. Guardians
+    /// who were entered by then served jointly, even if the adoption has an earlier date.
+    fn last_held(&self, at: At, place: usize) -> Result<Option<VersionNumber>, ViewFault> {
         let ward = self.after(at);
         if ward.links[place].ending() != Some(LinkEnding::Adoption) {
-            return Ok(Vec::new());
+            return Ok(None);
         }
         let versions = self.work.history(ward.person)?;
         let held = versions.iter();
         let held = held.filter(|it| it.links.get(place).is_some_and(Link::holds));
-        Ok(held.map(|it| it.version).collect())
+        Ok(held.map(|it| it.version).max())
     }
 
     pub(crate) fn show_guardian(

@@ -162,7 +162,7 @@ pub(super) fn reopen(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
         }))?;
     }
     drop_consequent(work, &mut event);
-    // Annulling a remarriage may have dropped the marriage from forms that it had ended.
+    // An annulment may have changed the end of a link that the marriage or adoption had ended.
     let open = open_records(&event);
     for party in event
         .parties
@@ -170,14 +170,16 @@ pub(super) fn reopen(work: &Work<'_>, mut event: Event) -> Result<Change, Stop> 
         .filter(|it| open.contains(&it.next.person))
     {
         for (now, before) in party.next.links.iter_mut().zip(&party.before.links) {
-            let was_dropped = now
+            let changed_to = match before.ending() {
+                Some(LinkEnding::Remarriage) => LinkEnding::Corrected,
+                Some(LinkEnding::Adoption) => LinkEnding::Termination,
+                _ => continue,
+            };
+            let was_changed = now
                 .ended
                 .iter()
-                .any(|it| (it.how, it.recorded) == (LinkEnding::Corrected, party.made.version));
-            if was_dropped
-                && before.ending() == Some(LinkEnding::Remarriage)
-                && open.contains(&now.person)
-            {
+                .any(|it| (it.how, it.recorded) == (changed_to, party.made.version));
+            if was_changed && open.contains(&now.person) {
                 now.clone_from(before);
             }
         }
