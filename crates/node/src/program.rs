@@ -167,6 +167,7 @@ pub fn run(file: &Path, first_start: FirstStart) -> anyhow::Result<ExitCode> {
         Next::Stop => exit_at_once(0),
     }
     let listeners = Listeners::bind(&config)?;
+    let starts_damaged = banyan_storage::is_repair_deferred(config.data_dir());
     let mut faults = banyan_storage::FaultCell::default();
     let started = Node::start_observed(config, listeners, unknown_keys, first_start, &mut faults);
     if started
@@ -175,7 +176,7 @@ pub fn run(file: &Path, first_start: FirstStart) -> anyhow::Result<ExitCode> {
     {
         restart(&remedy, &stop_asked);
     }
-    let node = started?;
+    let (node, since) = (started?, std::time::Instant::now());
     node.on_ended(move |ended| {
         let _ = wake.send(Wake::Ended(ended));
     });
@@ -194,6 +195,9 @@ pub fn run(file: &Path, first_start: FirstStart) -> anyhow::Result<ExitCode> {
             }
             Wake::Ended(ended) => {
                 if remedy.cures(&ended.cause, faults.get().as_ref()) {
+                    if starts_damaged {
+                        remedy.note_end_on_damage(&ended.cause, since.elapsed());
+                    }
                     restart(&remedy, &stop_asked);
                 }
                 // Everything durable is durable already, and a faulty store is not to be touched again.

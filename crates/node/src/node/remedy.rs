@@ -120,23 +120,39 @@ impl Remedy {
             _ => None,
         };
         let curable = self.cures(&cause, fault.as_ref());
-        if curable && is_repair_deferred(self.config.data_dir()) && !self.donors().is_empty() {
-            // The next start then looks for a donor first.
-            let _ = resume_repair(self.config.data_dir());
-            if !Self::is_lack_of_space(&cause) {
-                let now = Some(SystemClock.now_ms());
-                let _ = repair::failed_start(self.config.data_dir()).write(&now);
-            }
-        }
         if curable {
-            tracing::error!(cause, "the node cannot start");
+            self.note_failed_start(&cause);
         }
         curable
     }
 
-    pub(crate) fn pause_before_restart(&self) {
+    /// Records the end of a node that started on a damaged state and ran for `life`. The snapshot
+    /// that is due at a start may fail just after it, and would do so at every restart.
+    pub(crate) fn note_end_on_damage(&self, cause: &str, life: Duration) {
+        if life < LIFE_MIN && !self.has_replacement() {
+            self.note_failed_start(cause);
+        }
+    }
+
+    fn note_failed_start(&self, cause: &str) {
+        tracing::error!(cause, "the node cannot start");
+        let directory = self.config.data_dir();
+        if is_repair_deferred(directory) && !self.donors().is_empty() {
+            // The next start then looks for a donor first.
+            let _ = resume_repair(directory);
+            if !Self::is_lack_of_space(cause) {
+                let _ = repair::failed_start(directory).write(&Some(SystemClock.now_ms()));
+            }
+        }
+    }
+
+    fn has_replacement(&self) -> bool {
         let fetched = replacement(self.config.data_dir()).read();
-        if !fetched.is_ok_and(|it| it.is_some()) {
+        fetched.is_ok_and(|it| it.is_some())
+    }
+
+    pub(crate) fn pause_before_restart(&self) {
+        if !self.has_replacement() {
             std::thread::sleep(LIFE_MIN.saturating_sub(self.began.elapsed()));
         }
     }

@@ -2,10 +2,12 @@
 
 use std::fs;
 
+use banyan_drill::cluster::LocalCluster;
+
 use super::{WITHIN, finish, healthy, json, shows};
 use crate::backup::{look_up, shell, start};
 use crate::cards::register;
-use crate::desk;
+use crate::desk::{self, Desk};
 
 fn names<const N: usize>(nodes: [&str; N]) -> [String; N] {
     nodes.map(String::from)
@@ -209,14 +211,32 @@ async fn a_node_that_cannot_start_on_its_damaged_state_keeps_it_and_waits_for_a_
     drop(cluster);
     shell(&desk, "rm -r cluster/nodes/*/data");
     json(&desk, "backup restore --from repo --dir cluster", 0);
-    let mut cluster = start(&desk, &[]).await;
+    let cluster = start(&desk, &[]).await;
+    let log = waits_for_a_donor(cluster, desk, "").await;
+    assert_eq!(log.matches("consensus cannot start").count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_snapshot_fails_at_each_start_waits_for_a_donor() {
+    let (cluster, desk) = desk::cluster().await;
+    shell(
+        &desk,
+        "banyan synth --citizens 6000 | banyan --as centre@central import -",
+    );
+    let log = waits_for_a_donor(cluster, desk, "[snapshots]\nafter_log = '1 MiB'").await;
+    assert!(log.contains("the node cannot start"), "{log}");
+}
+
+/// Starts a province alone, with a damaged table and more `settings`. Returns its log after the repair.
+async fn waits_for_a_donor(mut cluster: LocalCluster, desk: Desk, settings: &str) -> String {
     shows(&desk, "banyan digest && echo all equal", "all equal").await;
     let all = cluster.node_names();
     cluster.stop_nodes(&all, WITHIN).await.unwrap();
 
     // No checkpoint can be made of a table whose encryption header is damaged.
     let node = "cluster/nodes/nghe-an-1";
-    shell(&desk, &format!("rm -r {node}/data/checkpoints/*"));
+    shell(&desk, &format!("rm -rf {node}/data/checkpoints/*"));
+    shell(&desk, &format!("echo \"{settings}\" >> {node}/node.toml"));
     let table = shell(
         &desk,
         &format!("ls -S {node}/data/state/*/*.sst | head -n1"),
@@ -234,11 +254,9 @@ async fn a_node_that_cannot_start_on_its_damaged_state_keeps_it_and_waits_for_a_
     }
     shows(&desk, &log, "the state was repaired").await;
     shows(&desk, "banyan digest && echo all equal", "all equal").await;
-    assert_eq!(
-        shell(&desk, &log).matches("consensus cannot start").count(),
-        1
-    );
+    let log = shell(&desk, &log);
     finish(cluster, desk);
+    log
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
