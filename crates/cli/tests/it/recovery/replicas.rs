@@ -227,7 +227,7 @@ async fn a_node_whose_snapshot_fails_at_each_start_waits_for_a_donor() {
     assert!(log.contains("the node cannot start"), "{log}");
 }
 
-/// Starts a province alone, with a damaged table and more `settings`. Returns its log after the repair.
+/// Starts a province alone, with a damaged table and more `settings`. Returns its final log.
 async fn waits_for_a_donor(mut cluster: LocalCluster, desk: Desk, settings: &str) -> String {
     shows(&desk, "banyan digest && echo all equal", "all equal").await;
     let all = cluster.node_names();

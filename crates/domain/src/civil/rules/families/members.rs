@@ -324,7 +324,7 @@ impl Family<'_> {
                 continue;
             }
             if at < self.given {
-                // A reversal has restored this address. The form may have matched only the wrong one.
+                // A reversal restored this address. The form may have matched only the wrong one.
                 if self.reverted_in(0).is_some() && !self.is_same_commune(place, new) {
                     self.unseat(at)?;
                 }

@@ -257,7 +257,7 @@ impl Family<'_> {
         Ok(())
     }
 
-    /// Returns the last version in which a guardianship held, if an adoption has ended it. Guardians
+    /// Returns the last version in which a guardianship held, if an adoption ended it. Guardians
     /// who were entered by then served jointly, even if the adoption has an earlier date.
     fn last_held(&self, at: At, place: usize) -> Result<Option<VersionNumber>, ViewFault> {
         let ward = self.after(at);
