@@ -2,16 +2,19 @@
 //! response arrive.
 
 use std::convert::Infallible;
-use std::pin::pin;
+use std::pin::{Pin, pin};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
-use axum::http::{HeaderMap, HeaderValue, Request, StatusCode};
+use axum::body::{Body, to_bytes};
+use axum::http::{HeaderMap, HeaderValue, Request, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use banyan_service::pipeline::panics::contained;
 use banyan_service::pipeline::with_request_id;
-use hyper::body::Incoming;
+use bytes::Bytes;
+use hyper::body::{Body as HttpBody, Frame, Incoming, SizeHint};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tower::ServiceExt as _;
 use tracing::Instrument as _;
@@ -23,6 +26,9 @@ pub(super) const REQUEST_ID: &str = "x-request-id";
 pub(super) const HEADER_BYTES_MAX: usize = 64 << 10;
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(10);
 const DRAIN_BYTES_MAX: u64 = 256 << 20;
+/// How much of an unread body is skipped to keep the connection, and how long that may take.
+const SKIP_BYTES_MAX: usize = 64 << 10;
+const SKIP_TIME_MAX: Duration = Duration::from_millis(200);
 
 /// The id that the caller chose. Only a UUID is kept, because other text could be personal data.
 pub(super) fn chosen_id(headers: &HeaderMap) -> Option<Uuid> {
@@ -40,6 +46,8 @@ pub(super) async fn serve(
     backlog: Backlog,
     request: Request<Incoming>,
 ) -> Result<Response<Watched<Body>>, Infallible> {
+    let request = request.map(|body| SharedBody(Arc::new(Mutex::new(body))));
+    let body = request.body().clone();
     let (headers, uri) = (request.headers(), request.uri());
     let id = chosen_id(headers).unwrap_or_else(Uuid::now_v7);
     // hyper checks its limit only between reads.
@@ -74,7 +82,54 @@ pub(super) async fn serve(
         tracing::info!(request_id = %id, api, status = status.as_u16(), "HTTP request");
     }
     set_id(response.headers_mut(), id);
+    // hyper would close the connection without notice, under the client's next request.
+    if !body.skip_rest().await {
+        let close = HeaderValue::from_static("close");
+        response.headers_mut().insert(header::CONNECTION, close);
+    }
     Ok(backlog.watch(response))
+}
+
+/// A request body that outlives its route, which may respond without reading it.
+#[derive(Clone)]
+struct SharedBody(Arc<Mutex<Incoming>>);
+
+impl SharedBody {
+    fn lock(&self) -> MutexGuard<'_, Incoming> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Discards what is unread, and returns whether the body has ended.
+    async fn skip_rest(self) -> bool {
+        if self.is_end_stream() {
+            return true;
+        }
+        if self.size_hint().lower() > SKIP_BYTES_MAX as u64 {
+            return false;
+        }
+        let rest = to_bytes(Body::new(self), SKIP_BYTES_MAX);
+        matches!(tokio::time::timeout(SKIP_TIME_MAX, rest).await, Ok(Ok(_)))
+    }
+}
+
+impl HttpBody for SharedBody {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
+        Pin::new(&mut *self.lock()).poll_frame(context)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.lock().is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.lock().size_hint()
+    }
 }
 
 /// Discards what a client still sends after the last response. Closing with unread data would reset

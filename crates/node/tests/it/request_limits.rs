@@ -2,8 +2,11 @@
 
 use banyan_service::pipeline::panics::{contain, contained};
 use banyan_wire::v1::{self, registry_client::RegistryClient};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::json;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::api::{Api, BANK, CENTRE, WARD, data, eventually, vinh};
 use super::http_edge::connect;
@@ -51,6 +54,57 @@ fn a_client_that_sends_everything_first_gets_413_or_431() {
             .name,
         "MESSAGE_TOO_LARGE"
     );
+}
+
+/// Reads one response, and returns whether it says that the connection stays open.
+async fn stays_open(stream: &mut (impl AsyncRead + Unpin)) -> bool {
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        let byte = stream.read_u8().await.expect("closed without notice");
+        head.push(byte.into());
+    }
+    let length = head
+        .lines()
+        .find_map(|line| line.strip_prefix("content-length: "));
+    let mut body = vec![0; length.unwrap().parse().unwrap()];
+    stream.read_exact(&mut body).await.unwrap();
+    !head.contains("connection: close")
+}
+
+#[test]
+fn a_connection_serves_the_next_request_unless_the_response_closes_it() {
+    let api = Api::start(1, "");
+    let mut random = StdRng::seed_from_u64(1);
+    let paths = ["/api/v1/persons/query", "/api/v1/whoami", "/absent"];
+    api.cluster.run(async {
+        let open = || connect(&api.cluster, Some(leaf(&format!("client/{CENTRE}"))));
+        let (mut stream, mut refusals_kept) = (open().await, 0);
+        for _ in 0..100 {
+            let path = *paths.choose(&mut random).unwrap();
+            let length = *[2, 30_000, 300_000].choose(&mut random).unwrap();
+            let json = format!("{{{}}}", " ".repeat(length - 2));
+            let (framing, body) = if random.random() {
+                (format!("Content-Length: {length}"), json)
+            } else {
+                let chunks = format!("{length:x}\r\n{json}\r\n0\r\n\r\n");
+                ("Transfer-Encoding: chunked".into(), chunks)
+            };
+            let head = format!(
+                "POST {path} HTTP/1.1\r\nHost: node\r\nContent-Type: application/json\r\n\
+                 {framing}\r\n\r\n"
+            );
+            for part in [head, body] {
+                stream.write_all(part.as_bytes()).await.unwrap();
+                stream.flush().await.unwrap();
+            }
+            if stays_open(&mut stream).await {
+                refusals_kept += usize::from(path != "/api/v1/whoami");
+            } else {
+                stream = open().await;
+            }
+        }
+        assert!(refusals_kept > 0, "every refusal costs a new handshake");
+    });
 }
 
 #[test]
