@@ -35,7 +35,7 @@ const SSH_FAILED: i32 = 255;
 const CONNECTING_MAX: usize = 8;
 /// The pauses between the attempts to connect.
 const RETRY_PAUSES_MS: [u64; 3] = [200, 600, 1_800];
-/// A busy server drops a connection at once. A host that takes longer to fail is offline.
+/// A busy server drops a connection at once. An unknown host that takes longer is offline.
 const DROPPED_WITHIN: Duration = Duration::from_secs(2);
 
 static CONNECTING: Mutex<usize> = Mutex::new(0);
@@ -60,6 +60,16 @@ impl Drop for Connecting {
     }
 }
 
+/// What is known about a host before a call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Presence {
+    /// It may be offline, so a login that times out is not retried.
+    Unknown,
+    /// It has just answered, so a login that times out is retried. The rollout's own uploads can
+    /// keep the line or a jump host that busy.
+    Seen,
+}
+
 /// Why a host did not do what was asked.
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
@@ -71,13 +81,14 @@ pub enum HostError {
 
 /// Runs `call`, a function and its arguments, and returns its output. The function can read
 /// `payload` from standard input. Blocks.
-pub fn on_host(
+pub(crate) fn on_host(
     host: &str,
+    presence: Presence,
     call: &[impl AsRef<str>],
     payload: Option<&Path>,
     limit: Duration,
 ) -> Result<String, HostError> {
-    let output = output(host, call, payload, limit);
+    let output = output(host, presence, call, payload, limit);
     let output = output.map_err(|error| HostError::Failed(format!("cannot run ssh: {error}")))?;
     let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
     let said = if said.is_empty() {
@@ -96,9 +107,10 @@ pub fn on_host(
     }
 }
 
-/// Like [`on_host`], on a thread of its own.
+/// Like `on_host`, on a thread of its own.
 pub async fn ask_host(
     host: &str,
+    presence: Presence,
     call: &[impl AsRef<str>],
     payload: Option<PathBuf>,
     limit: Duration,
@@ -107,8 +119,9 @@ pub async fn ask_host(
         host.to_owned(),
         Vec::from_iter(call.iter().map(|it| it.as_ref().to_owned())),
     );
-    let asked =
-        tokio::task::spawn_blocking(move || on_host(&host, &call, payload.as_deref(), limit));
+    let asked = tokio::task::spawn_blocking(move || {
+        on_host(&host, presence, &call, payload.as_deref(), limit)
+    });
     asked
         .await
         .map_err(|error| HostError::Failed(error.to_string()))?
@@ -116,6 +129,7 @@ pub async fn ask_host(
 
 pub(crate) fn output(
     host: &str,
+    presence: Presence,
     call: &[impl AsRef<str>],
     payload: Option<&Path>,
     limit: Duration,
@@ -124,7 +138,7 @@ pub(crate) fn output(
     ssh.args(["--foreground", &limit.as_secs().to_string(), "ssh"])
         .args(SSH_OPTIONS)
         .args(["--", host, AS_ROOT]);
-    run(&mut ssh, &script(call), payload, DROPPED_WITHIN)
+    run(&mut ssh, &script(call), payload, presence)
 }
 
 /// Runs the script at most once, and retries a connection that was dropped before the greeting.
@@ -132,7 +146,7 @@ fn run(
     ssh: &mut Command,
     script: &str,
     payload: Option<&Path>,
-    dropped_within: Duration,
+    presence: Presence,
 ) -> io::Result<Output> {
     let mut pauses = RETRY_PAUSES_MS.into_iter();
     loop {
@@ -140,7 +154,7 @@ fn run(
         let (output, was_sent) = attempt(ssh, script, payload, turn)?;
         let was_dropped = !was_sent
             && output.status.code() == Some(SSH_FAILED)
-            && began.elapsed() < dropped_within;
+            && (presence == Presence::Seen || began.elapsed() < DROPPED_WITHIN);
         match pauses.next().filter(|_| was_dropped) {
             Some(pause) => thread::sleep(Duration::from_millis(pause)),
             None => return Ok(output),
@@ -242,7 +256,7 @@ mod tests {
             &mut ssh(path, drops_once),
             &script(&["cat"]),
             Some(&payload),
-            Duration::MAX,
+            Presence::Seen,
         )
         .unwrap();
         assert!(output.status.success());
@@ -252,13 +266,25 @@ mod tests {
             &mut ssh(path, ""),
             "echo ran >>runs; exit 255\n",
             None,
-            Duration::MAX,
+            Presence::Seen,
         )
         .unwrap();
         assert_eq!(output.status.code(), Some(SSH_FAILED));
         assert_eq!(std::fs::read(path.join("runs")).unwrap(), b"ran\n");
 
-        assert!(run(&mut ssh(path, "exit 0"), "true\n", None, Duration::MAX).is_err());
+        assert!(run(&mut ssh(path, "exit 0"), "true\n", None, Presence::Seen).is_err());
+    }
+
+    #[test]
+    fn a_login_that_times_out_is_retried_only_on_a_host_that_has_answered() {
+        let seconds = DROPPED_WITHIN.as_secs();
+        let stalls_once = format!("mkdir stalled && sleep {seconds} && exit 255");
+        for (presence, code) in [(Presence::Seen, 0), (Presence::Unknown, SSH_FAILED)] {
+            let folder = tempfile::tempdir().unwrap();
+            let mut ssh = ssh(folder.path(), &stalls_once);
+            let output = run(&mut ssh, "true\n", None, presence).unwrap();
+            assert_eq!(output.status.code(), Some(code));
+        }
     }
 
     #[test]
@@ -272,7 +298,7 @@ mod tests {
                         &mut ssh(folder.path(), connect),
                         "true\n",
                         None,
-                        Duration::MAX,
+                        Presence::Seen,
                     )
                     .unwrap();
                     let count = String::from_utf8(output.stderr).unwrap();

@@ -15,4 +15,4 @@ mod host;
 pub mod jobs;
 pub mod members;
 
-pub use host::{HostError, ask_host, on_host};
+pub use host::{HostError, Presence, ask_host};

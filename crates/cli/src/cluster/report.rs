@@ -13,7 +13,7 @@ use banyan_client::Client;
 use banyan_io::{durable, https};
 use banyan_operator::cluster::{Layout, access, find_banyand};
 use banyan_operator::deploy::in_parallel;
-use banyan_operator::{HostError, ask_host};
+use banyan_operator::{HostError, Presence, ask_host};
 use banyan_pki::identities;
 use banyan_topology::Node;
 use clap::Args;
@@ -191,13 +191,18 @@ async fn from_host(layout: &Layout, node: &Node, lines: u32, limit: Duration) ->
     ] {
         let text = match &unreachable {
             Some(cause) => Err(String::clone(cause)),
-            None => ask_host(node.host(), &[function, name, &lines], None, limit)
-                .await
-                .map_err(|error| {
-                    unreachable =
-                        matches!(error, HostError::Unreachable(_)).then(|| error.to_string());
-                    error.to_string()
-                }),
+            None => ask_host(
+                node.host(),
+                Presence::Unknown,
+                &[function, name, &lines],
+                None,
+                limit,
+            )
+            .await
+            .map_err(|error| {
+                unreachable = matches!(error, HostError::Unreachable(_)).then(|| error.to_string());
+                error.to_string()
+            }),
         };
         parts.push((file, text));
     }

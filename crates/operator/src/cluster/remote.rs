@@ -21,7 +21,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::process::{NodeProcess, Starter};
 use super::{ClusterError, Layout, LocalCluster};
-use crate::host::{self, CONFIG_DIR, DEPLOY_RECORD, UNREACHED};
+use crate::host::{self, CONFIG_DIR, DEPLOY_RECORD, Presence, UNREACHED};
 
 /// Enough for a node to hand over leadership and stop.
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
@@ -92,7 +92,15 @@ impl RemoteProcess {
     }
 
     fn on_host(&self, call: &[&str]) -> io::Result<()> {
-        let done = blocking(|| host::on_host(self.node.host(), call, None, COMMAND_LIMIT));
+        let done = blocking(|| {
+            host::on_host(
+                self.node.host(),
+                Presence::Unknown,
+                call,
+                None,
+                COMMAND_LIMIT,
+            )
+        });
         done.map(drop).map_err(io::Error::other)
     }
 
@@ -166,7 +174,15 @@ impl RemoteProcess {
                 Verb::Runs => "runs",
             };
             let call = [function, self.node.name()];
-            return blocking(|| host::output(self.node.host(), &call, None, COMMAND_LIMIT));
+            return blocking(|| {
+                host::output(
+                    self.node.host(),
+                    Presence::Unknown,
+                    &call,
+                    None,
+                    COMMAND_LIMIT,
+                )
+            });
         }
         self.execute(self.command(verb).ok_or(io::ErrorKind::Unsupported)?)
     }

@@ -14,7 +14,7 @@ use super::error::DeployError;
 use super::hosts::{Hosts, LIMIT};
 use super::plan::{Outcome, Plan};
 use crate::cluster::files::new_key;
-use crate::host::{HostError, ask_host};
+use crate::host::{HostError, Presence, ask_host};
 
 /// One line of a host's `rollouts` file.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ impl Entry {
         let seen = seen.map_or("", |it| it.last_rollout.as_str());
         let source = if node.is_voter() { source } else { "" };
         let call = ["record", seen, &line, source];
-        let last = ask_host(node.host(), &call, None, LIMIT).await?;
+        let last = ask_host(node.host(), Presence::Seen, &call, None, LIMIT).await?;
         Ok((last.trim_end() != line).then(|| Self::parse(&last).unwrap_or_default()))
     }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::Scope;
 use super::settings::{Config, Settings, TOPOLOGY};
-use crate::host::ask_host;
+use crate::host::{Presence, ask_host};
 
 /// SSH sessions at a time.
 pub(super) const PARALLEL: usize = 16;
@@ -247,7 +247,7 @@ pub(super) async fn inspect(settings: &Settings, scope: &Scope) -> Hosts {
 }
 
 async fn ask(node: &Node, call: &[impl AsRef<str>]) -> Result<String, String> {
-    ask_host(node.host(), call, None, LIMIT)
+    ask_host(node.host(), Presence::Unknown, call, None, LIMIT)
         .await
         .map_err(|error| error.to_string())
 }

@@ -19,7 +19,7 @@ use super::history::Entry;
 use super::hosts::{LIMIT, in_parallel};
 use super::settings::{Settings, TOPOLOGY};
 use super::source::{Source, optional};
-use crate::host::ask_host;
+use crate::host::{Presence, ask_host};
 
 const AUTHORITIES: [&str; 4] = ["peer", "server", "client", "operator"];
 const SOURCE: &str = ".deploy/source.json";
@@ -131,7 +131,7 @@ pub async fn recover(path: &Path, address: &str, dry_run: bool) -> Result<Recove
 /// Reads these files of a host's configuration directory, and the files in these folders.
 async fn fetch(address: &str, paths: &[String]) -> Result<Contents, String> {
     let call = [&["show_files".to_owned()], paths].concat();
-    let text = ask_host(address, &call, None, LIMIT).await;
+    let text = ask_host(address, Presence::Unknown, &call, None, LIMIT).await;
     let is_asked = |file: &str| {
         let (folder, name) = file.rsplit_once('/').unwrap_or_default();
         let is_pki = name.ends_with(".pem") || name.ends_with(".key") || name.ends_with(".json");

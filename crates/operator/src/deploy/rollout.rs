@@ -21,7 +21,7 @@ use super::hosts::{Hosts, LIMIT, in_parallel};
 use super::plan::{Action, Outcome, Plan, Step, Unlisted};
 use super::settings::{Package, Settings};
 use crate::cluster::{access, wait_for};
-use crate::host::{HostError, ask_host};
+use crate::host::{HostError, Presence, ask_host};
 use crate::members::{self, new_member};
 
 /// A package may have to cross a slow line.
@@ -202,7 +202,20 @@ async fn on<const N: usize>(
     let call = [function.to_owned(), node.name().to_owned()]
         .into_iter()
         .chain(more);
-    ask_host(node.host(), &Vec::from_iter(call), None, LIMIT).await
+    ask_host(
+        node.host(),
+        Presence::Seen,
+        &Vec::from_iter(call),
+        None,
+        LIMIT,
+    )
+    .await
+}
+
+/// Does not wait for the line to return, or its outage would be blamed on the change.
+async fn ask_if_running(node: &Node) -> Result<String, HostError> {
+    let call = ["runs", node.name()];
+    ask_host(node.host(), Presence::Unknown, &call, None, LIMIT).await
 }
 
 impl Run<'_> {
@@ -295,7 +308,7 @@ impl Run<'_> {
             Err(Stop::Host(error)) => (Outcome::Skipped, Some(error.to_string()), node.is_voter()),
             Err(Stop::Unsafe(cause)) => (Outcome::Skipped, Some(cause), true),
             Err(Stop::Membership(cause)) => (Outcome::Skipped, Some(cause), false),
-            Err(Stop::Unhealthy(cause)) => match on(node, "runs", []).await {
+            Err(Stop::Unhealthy(cause)) => match ask_if_running(node).await {
                 // A province whose line has failed says nothing about the change.
                 Err(error @ HostError::Unreachable(_)) => {
                     (Outcome::Skipped, Some(error.to_string()), node.is_voter())
@@ -382,7 +395,7 @@ impl Run<'_> {
         // A node that was left running on its old files keeps the mark that says so.
         if starts || !step.is_stale {
             let call = [&["confirm".into(), node.name().into()], &step.deleted[..]].concat();
-            ask_host(node.host(), &call, None, LIMIT).await?;
+            ask_host(node.host(), Presence::Seen, &call, None, LIMIT).await?;
         }
         Ok(())
     }
@@ -395,7 +408,8 @@ impl Run<'_> {
             on(node, "keep_package", []).await?;
         }
         let (call, file) = (["install_package", &package.digest], package.path.clone());
-        let installed = ask_host(node.host(), &call, Some(file), UPLOAD_LIMIT).await;
+        let installed =
+            ask_host(node.host(), Presence::Seen, &call, Some(file), UPLOAD_LIMIT).await;
         installed.map(drop)
     }
 
@@ -441,7 +455,7 @@ impl Run<'_> {
                 BASE64_STANDARD.encode(&file.bytes),
             ]);
         }
-        ask_host(node.host(), &call, None, UPLOAD_LIMIT)
+        ask_host(node.host(), Presence::Seen, &call, None, UPLOAD_LIMIT)
             .await
             .map(drop)
     }
@@ -543,7 +557,15 @@ impl Run<'_> {
             return;
         };
         let name = self.plan.borrow().unlisted[index].node.clone();
-        if let Err(error) = ask_host(host, &["disable_unit", name.as_str()], None, LIMIT).await {
+        if let Err(error) = ask_host(
+            host,
+            Presence::Unknown,
+            &["disable_unit", name.as_str()],
+            None,
+            LIMIT,
+        )
+        .await
+        {
             let warning = format!("banyand@{name} was not disabled on {host}: {error}");
             self.plan.borrow_mut().warnings.push(warning);
         }

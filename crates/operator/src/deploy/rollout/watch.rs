@@ -12,7 +12,7 @@ use super::super::cluster::is_heard;
 use super::super::health::{Verdict, View, compare};
 use super::super::hosts::accepts;
 use super::super::plan::{Action, Step};
-use super::{Rollout, Stop, on};
+use super::{Rollout, Stop, ask_if_running, on};
 use crate::host::HostError;
 use crate::jobs;
 use crate::members::new_member;
@@ -200,7 +200,7 @@ impl Rollout<'_> {
 }
 
 async fn check_runs(node: &Node) -> Result<(), Stop> {
-    let Err(HostError::Failed(_)) = on(node, "runs", []).await else {
+    let Err(HostError::Failed(_)) = ask_if_running(node).await else {
         return Ok(());
     };
     let log = on(node, "logs", ["6".into()]).await;
