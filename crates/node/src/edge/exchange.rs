@@ -46,7 +46,7 @@ pub(super) async fn serve(
     backlog: Backlog,
     request: Request<Incoming>,
 ) -> Result<Response<Watched<Body>>, Infallible> {
-    let request = request.map(|body| SharedBody(Arc::new(Mutex::new(body))));
+    let request = request.map(SharedBody::new);
     let body = request.body().clone();
     let (headers, uri) = (request.headers(), request.uri());
     let id = chosen_id(headers).unwrap_or_else(Uuid::now_v7);
@@ -92,10 +92,21 @@ pub(super) async fn serve(
 
 /// A request body that outlives its route, which may respond without reading it.
 #[derive(Clone)]
-struct SharedBody(Arc<Mutex<Incoming>>);
+struct SharedBody(Arc<Mutex<Reading>>);
+
+struct Reading {
+    body: Incoming,
+    /// After an error, the body looks as if it had ended.
+    has_failed: bool,
+}
 
 impl SharedBody {
-    fn lock(&self) -> MutexGuard<'_, Incoming> {
+    fn new(body: Incoming) -> Self {
+        let has_failed = false;
+        Self(Arc::new(Mutex::new(Reading { body, has_failed })))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Reading> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -104,7 +115,8 @@ impl SharedBody {
         if self.is_end_stream() {
             return true;
         }
-        if self.size_hint().lower() > SKIP_BYTES_MAX as u64 {
+        let has_failed = self.lock().has_failed;
+        if has_failed || self.size_hint().lower() > SKIP_BYTES_MAX as u64 {
             return false;
         }
         let rest = to_bytes(Body::new(self), SKIP_BYTES_MAX);
@@ -120,15 +132,18 @@ impl HttpBody for SharedBody {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
-        Pin::new(&mut *self.lock()).poll_frame(context)
+        let mut reading = self.lock();
+        let polled = Pin::new(&mut reading.body).poll_frame(context);
+        reading.has_failed |= matches!(polled, Poll::Ready(Some(Err(_))));
+        polled
     }
 
     fn is_end_stream(&self) -> bool {
-        self.lock().is_end_stream()
+        self.lock().body.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.lock().size_hint()
+        self.lock().body.size_hint()
     }
 }
 

@@ -104,6 +104,12 @@ fn a_connection_serves_the_next_request_unless_the_response_closes_it() {
             }
         }
         assert!(refusals_kept > 0, "every refusal costs a new handshake");
+
+        let broken = "POST /api/v1/whoami HTTP/1.1\r\nHost: node\r\n\
+            Content-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n";
+        stream.write_all(broken.as_bytes()).await.unwrap();
+        stream.flush().await.unwrap();
+        assert!(!stays_open(&mut stream).await);
     });
 }
 
